@@ -150,7 +150,7 @@ func (a *Admin) routes() (list []route) {
 	for _, r := range a.resources {
 		list = append(list, r.routes()...)
 	}
-	return append(list, a.description())
+	return append(list, rest.Description(a.about()))
 }
 
 // Handler serves the API, /healthz, /readyz and /metrics.

@@ -38,7 +38,7 @@ func (a *alertAPI) webhookFor(r *http.Request, s *alertSettings) *AlertWebhook {
 func (a *alertAPI) routes() []route {
 	return []route{
 		{Method: "GET", Path: "/api/v1/alerts", Needs: access.ScopeRead, Handler: rest.Gives(a.showAlerts),
-			Summary: "Show which thresholds are met, and who is told how"},
+			Summary: "Show which thresholds are met, and where alerts are sent"},
 		{Method: "PUT", Path: "/api/v1/alerts/thresholds", Needs: access.ScopeWrite,
 			Handler: rest.Reads(a.setThresholds), Summary: "Set the thresholds"},
 		{Method: "PUT", Path: "/api/v1/alerts/mail", Needs: access.ScopeWrite, Handler: rest.JSON(a.setMail),

@@ -5,16 +5,9 @@ import (
 	"errors"
 	"log/slog"
 	"net/http"
-	"reflect"
 	"slices"
 
-	"github.com/google/jsonschema-go/jsonschema"
-
-	"muster/admin/access"
 	"muster/engine/catalog"
-	"muster/internal/accounts"
-	"muster/internal/backups"
-	"muster/internal/chain"
 	"muster/internal/outbound"
 	"muster/internal/web"
 	"muster/internal/web/rest"
@@ -130,15 +123,6 @@ func listPage[T any](r *http.Request, objects []*T) (page []*T, next uint32, err
 	return page, 0, nil
 }
 
-// description is the route of the OpenAPI document.
-func (a *Admin) description() route {
-	return rest.Description(rest.About[access.Scope]{
-		Title: "muster admin API", Version: a.Version, Description: "See docs/API.md.",
-		SessionCookie: access.SessionCookie, Schemas: newSchemas, Routes: a.routes,
-		Access: func(scope access.Scope) string { return "Scope " + string(scope) + "." },
-	})
-}
-
 // Bodies that are no JSON of a type.
 var (
 	plainText   = rest.Text("text/plain")
@@ -146,20 +130,3 @@ var (
 	eventStream = rest.Text("text/event-stream")
 	zstdFile    = rest.File("application/zstd")
 )
-
-// licenseFileBody is a license file, as it is or in a form.
-func licenseFileBody(*rest.Schemas) rest.Object {
-	text := rest.Object{"type": "string"}
-	form := rest.Object{"type": "object", "properties": rest.Object{"file": text}, "required": []string{"file"}}
-	return rest.Object{"text/plain": rest.Object{"schema": text}, "multipart/form-data": rest.Object{"schema": form}}
-}
-
-// eitherSetup is what the setup code is exchanged for.
-func eitherSetup(s *rest.Schemas) rest.Object {
-	return rest.Object{"application/json": rest.Object{"schema": rest.Object{"oneOf": []rest.Object{s.Of(accounts.Session{}), s.Of(accounts.Token{})}}}}
-}
-
-func newSchemas() *rest.Schemas {
-	return rest.NewSchemas(map[reflect.Type]*jsonschema.Schema{reflect.TypeFor[license.UUID](): {Type: "string"}},
-		map[reflect.Type]string{reflect.TypeFor[chain.Page](): "AuditPage", reflect.TypeFor[backups.List](): "BackupList"})
-}

@@ -27,7 +27,8 @@ type auditAPI struct{ *shared }
 func (a *auditAPI) routes() []route {
 	return []route{
 		{Method: "GET", Path: "/api/v1/audit", Needs: access.ScopeRead, Handler: rest.Gives(a.listAudit),
-			Query: web.AuditQuery, Summary: "Show who changed what, newest first"},
+			Query:   rest.AuditFilter.With(rest.Before, rest.Limit(auditPage, auditPageMax)),
+			Summary: "Show who changed what, newest first"},
 		{Method: "GET", Path: "/api/v1/audit/export", Needs: access.ScopeRead,
 			Handler: rest.Plain(a.exportAudit, jsonLines),
 			Summary: "Export the audit as it was written, oldest first, an entry a line"},
@@ -86,7 +87,7 @@ type eventAPI struct {
 func (a *eventAPI) routes() []route {
 	return []route{
 		{Method: "GET", Path: "/api/v1/events", Needs: access.ScopeRead,
-			Handler: rest.Plain(a.streamEvents, eventStream), Query: []string{"item"},
+			Handler: rest.Plain(a.streamEvents, eventStream), Query: rest.Query{itemsParam},
 			Summary: "Server-sent events: state, counts and usage, when they change; item may be given several times"},
 	}
 }

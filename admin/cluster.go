@@ -82,9 +82,10 @@ var ErrNoCluster = errors.New("this server is no cluster yet; \"muster cluster i
 
 // NewNode is how a node is known to the others.
 type NewNode struct {
-	Name    string `json:"name"`             // the name of this node in the cluster
-	Address string `json:"address"`          // host:port where the others reach it
-	Listen  string `json:"listen,omitempty"` // host:port to listen on for other nodes; default: the port of the address
+	Name    string `json:"name"`    // the name of this node in the cluster
+	Address string `json:"address"` // where the other nodes reach it, as host:port
+	// Where it listens for other nodes, as host:port; default: the port of the address.
+	Listen string `json:"listen,omitempty"`
 }
 
 // Invitation lets one new node join.
@@ -109,7 +110,7 @@ const LossDefault = time.Hour
 
 // NodeAddress is where the other nodes reach a node.
 type NodeAddress struct {
-	Address string `json:"address"` // host:port where the other nodes reach it
+	Address string `json:"address"` // where the other nodes reach it, as host:port
 }
 
 // Promotion is what a node answers that was promoted.
@@ -160,10 +161,10 @@ const (
 // NodeStatus is how a node is, as it says itself.
 type NodeStatus struct {
 	Name    string `json:"name"`    // identifies the node in its cluster
-	Address string `json:"address"` // host:port where the other nodes reach it
+	Address string `json:"address"` // where the other nodes reach it, as host:port
 	// One of leader, follower, learner (it does not vote yet), standby and witness.
 	Role      string    `json:"role"`
-	Devices   string    `json:"devices,omitempty"`   // host:port where devices reach it; missing for a witness
+	Devices   string    `json:"devices,omitempty"`   // where devices reach it, as host:port; missing for a witness
 	Reachable bool      `json:"reachable"`           // the node answered; if not, its measurements are empty
 	Connected bool      `json:"connected,omitempty"` // it takes part, though others can't connect to it
 	Behind    uint64    `json:"behind"`              // how many of the leader's journal entries it lacks

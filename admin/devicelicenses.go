@@ -25,7 +25,8 @@ type deviceLicenseAPI struct{ *shared }
 func (a *deviceLicenseAPI) routes() []route {
 	return []route{
 		{Method: "GET", Path: "/api/v1/device-licenses", Needs: access.ScopeRead, Handler: rest.Gives(a.list),
-			Query: []string{"before", "limit"}, Summary: "List the device licenses, newest first"},
+			Query:   rest.Query{rest.Before, rest.Limit(devicesPage, devicesPageMax)},
+			Summary: "List the device licenses, newest first"},
 		{Method: "POST", Path: "/api/v1/device-licenses", Needs: access.ScopeWrite, Handler: rest.JSON(a.issue),
 			Status: 201, Summary: "License a machine that can't reach this server; it can't be taken back"},
 		{Method: "POST", Path: "/api/v1/device-license-preview", Needs: access.ScopeWrite, Handler: rest.JSON(a.preview),
@@ -92,7 +93,7 @@ func deviceLicenseView(c *engine.Core, l engine.DeviceLicense) DeviceLicense {
 
 func (a *deviceLicenseAPI) list(r *http.Request) (DeviceLicenseList, error) {
 	answer := DeviceLicenseList{Licenses: []DeviceLicense{}}
-	before, limit, err := web.PageOf(r, 50, 500)
+	before, limit, err := web.PageOf(r, devicesPage, devicesPageMax)
 	if err != nil {
 		return answer, err
 	}

@@ -24,6 +24,7 @@ type DevicePage struct {
 const (
 	devicesPage    = 50
 	devicesPageMax = 500
+	holdersPage    = 20 // holders of seats, or waiting devices
 )
 
 func (a *deviceAPI) findDevices(r *http.Request) (DevicePage, error) {

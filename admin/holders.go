@@ -187,7 +187,7 @@ func (a *itemAPI) showHolders(r *http.Request) (SeatHolders, error) {
 	if err != nil {
 		return SeatHolders{}, err
 	}
-	_, limit, err := web.PageOf(r, 20, 500)
+	_, limit, err := web.PageOf(r, holdersPage, devicesPageMax)
 	if err != nil {
 		return SeatHolders{}, err
 	}

@@ -23,17 +23,20 @@ type itemAPI struct{ *shared }
 func (a *itemAPI) routes() []route {
 	return []route{
 		{Method: "GET", Path: "/api/v1/items", Needs: access.ScopeRead, Handler: rest.Gives(a.listItems),
-			Query: []string{"project", "addable", "item", "archived", "after", "limit"},
+			Query: itemsQuery,
 			Summary: "List the license items: all, those of a project, those that could be added to one, " +
 				"or one by its name"},
 		{Method: "GET", Path: "/api/v1/items/{licenseId}/{itemId}", Needs: access.ScopeRead,
 			Handler: rest.Gives(a.showItem), Summary: "Show a license item"},
 		{Method: "GET", Path: "/api/v1/items/{licenseId}/{itemId}/seats", Needs: access.ScopeRead,
-			Handler: rest.Gives(a.showHolders), Query: []string{"limit"},
+			Handler: rest.Gives(a.showHolders),
+			Query:   rest.Query{rest.Limit(holdersPage, devicesPageMax)},
 			Summary: "Show who holds the seats of an item, unused the longest first"},
 		{Method: "GET", Path: "/api/v1/items/{licenseId}/{itemId}/queue", Needs: access.ScopeRead,
-			Handler: rest.Gives(a.showQueue), Query: []string{"limit"}, OnLeader: true,
-			Summary: "Show who waits for a seat of an item"},
+			Handler:  rest.Gives(a.showQueue),
+			Query:    rest.Query{rest.Limit(holdersPage, devicesPageMax)},
+			OnLeader: true,
+			Summary:  "Show who waits for a seat of an item"},
 		{Method: "POST", Path: "/api/v1/items/{licenseId}/{itemId}/free-seats", Needs: access.ScopeWrite,
 			Handler: rest.Reads(a.freeUnused),
 			Summary: "Free the seats that were not used for some days, as many as the license allows"},
@@ -90,9 +93,10 @@ type Item struct {
 	// The vendor's own terms for the application, by name [VAL-1].
 	Values map[string]string `json:"values,omitempty"`
 	// Releases of the application after this day (YYYY-MM-DD) are refused [OWN-1].
-	UpdatesUntil   string   `json:"updatesUntil,omitempty"`
-	BorrowSeconds  int64    `json:"borrowSeconds,omitempty"`  // how long a seat can be borrowed, in seconds [BORROW-1]
-	Every          string   `json:"every,omitempty"`          // month or year: the quota starts again [PER-1]
+	UpdatesUntil  string `json:"updatesUntil,omitempty"`
+	BorrowSeconds int64  `json:"borrowSeconds,omitempty"` // how long a seat can be borrowed, in seconds [BORROW-1]
+	// How often the quota starts again: month or year; missing: never [PER-1].
+	Every          string   `json:"every,omitempty"`
 	DeviceLicenses bool     `json:"deviceLicenses,omitempty"` // device licenses can be issued for it now [ALONE-2]
 	Revoked        bool     `json:"revoked"`                  // the vendor has withdrawn the item
 	Projects       []string `json:"projects"`                 // the ids of the projects that it serves

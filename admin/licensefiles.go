@@ -18,16 +18,16 @@ type licenseFileAPI struct{ *shared }
 func (a *licenseFileAPI) routes() []route {
 	return []route{
 		{Method: "GET", Path: "/api/v1/license-files", Needs: access.ScopeRead, Handler: rest.Gives(a.listLicenseFiles),
-			Query: []string{"archived"}, Summary: "List the imported license files, or those in the archive"},
+			Query: rest.Query{archivedParam}, Summary: "List the imported license files, or those in the archive"},
 		{Method: "POST", Path: "/api/v1/license-files", Needs: access.ScopeWrite,
 			Handler: rest.Gives(a.importLicenseFile).Taking(licenseFileBody), MayCreate: true,
-			Query: []string{"project", "name", "trust", "key"}, BodyMax: fileMax + multipartMax,
-			Summary: "Import a license file. trust is the fingerprint of its key, if that is new here; key is the " +
-				"text of the vendor's key file, for a license file without its key"},
+			Query: importQuery, BodyMax: fileMax + multipartMax,
+			Summary: "Import a license file"},
 		{Method: "POST", Path: "/api/v1/license-file-preview", Needs: access.ScopeWrite,
 			Handler: rest.Gives(a.previewLicenseFile).Taking(licenseFileBody), BodyMax: fileMax + multipartMax,
-			Query: []string{"newKey", "key"}, ReadOnly: true,
-			Summary: "Say what an import would do; with newKey=true also if the file's key is not trusted yet"},
+			Query:    rest.Query{rest.Param("newKey", "With true, an untrusted key is no error."), keyParam},
+			ReadOnly: true,
+			Summary:  "Say what an import would do; with newKey=true also if the file's key is not trusted yet"},
 		{Method: "GET", Path: "/api/v1/license-files/{licenseId}", Needs: access.ScopeRead,
 			Handler: rest.Gives(a.showLicenseFile), Summary: "Show an imported license file"},
 		{Method: "PATCH", Path: "/api/v1/license-files/{licenseId}", Needs: access.ScopeWrite,
@@ -42,7 +42,7 @@ func (a *licenseFileAPI) routes() []route {
 // LicenseFile is an imported license file [FILE-1].
 type LicenseFile struct {
 	LicenseID string `json:"licenseId"` // the LicenseId in the license file
-	// The name that it got at its activation, such as DM_5001_Date20261217.
+	// The vendor's name for the license, or a generated one such as DM_5001_Date20261217.
 	Alias          string `json:"alias"`
 	Title          string `json:"title"`          // its name for people
 	OrganizationID string `json:"organizationId"` // the customer number in license files

@@ -26,7 +26,8 @@ type projectAPI struct {
 func (a *projectAPI) routes() []route {
 	return []route{
 		{Method: "GET", Path: "/api/v1/projects", Needs: access.ScopeRead, Handler: rest.Gives(a.listProjects),
-			Query: []string{"archived", "after", "limit"}, Summary: "List the projects, or those in the archive"},
+			Query:   rest.Query{archivedParam, rest.After, listLimit},
+			Summary: "List the projects, or those in the archive"},
 		{Method: "POST", Path: "/api/v1/projects", Needs: access.ScopeWrite, Handler: rest.JSON(a.createProject),
 			Status: 201, Summary: "Make a project"},
 		{Method: "GET", Path: "/api/v1/projects/{id}", Needs: access.ScopeRead, Handler: rest.Gives(a.showProject),

@@ -33,7 +33,7 @@ func (a *itemAPI) showQueue(r *http.Request) (Queue, error) {
 	if err != nil {
 		return Queue{}, err
 	}
-	_, limit, err := web.PageOf(r, 20, 500)
+	_, limit, err := web.PageOf(r, holdersPage, devicesPageMax)
 	if err != nil {
 		return Queue{}, err
 	}

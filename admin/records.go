@@ -19,7 +19,7 @@ func (a *deviceAPI) showRefused(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	_, limit, err := web.PageOf(r, 50, 500)
+	_, limit, err := web.PageOf(r, devicesPage, devicesPageMax)
 	if err != nil {
 		return err
 	}
@@ -31,6 +31,8 @@ func (a *deviceAPI) showRefused(w http.ResponseWriter, r *http.Request) error {
 	}
 	return web.WriteTable(w, r, &answer, "muster-refused-devices", true, answer.Rows)
 }
+
+const recordsPage, recordsPageMax = 100, 2000
 
 func (a *statisticAPI) showRecords(w http.ResponseWriter, r *http.Request) error {
 	cat, p, err := a.project(r)
@@ -52,7 +54,7 @@ func (a *statisticAPI) showRecords(w http.ResponseWriter, r *http.Request) error
 	if err != nil {
 		return err
 	}
-	_, limit, err := web.PageOf(r, 100, 2000)
+	_, limit, err := web.PageOf(r, recordsPage, recordsPageMax)
 	if err != nil {
 		return err
 	}

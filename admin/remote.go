@@ -34,8 +34,9 @@ const RemotePortDefault = "48443"
 
 // RemoteSetting opens the portal to other computers.
 type RemoteSetting struct {
-	Name   string `json:"name"`             // host name or IP address of the server; a port may follow
-	Listen string `json:"listen,omitempty"` // host:port to listen on; default: all addresses of the machine
+	Name string `json:"name"` // host name or IP address of the server; a port may follow
+	// Where the server listens, as host:port; default: all addresses of the machine.
+	Listen string `json:"listen,omitempty"`
 }
 
 // RemoteAccess says how other computers reach the portal. While they do not, it has only the admin address.

@@ -20,7 +20,7 @@ type reportAPI struct {
 func (a *reportAPI) routes() []route {
 	return []route{
 		{Method: "GET", Path: "/api/v1/report", Needs: access.ScopeRead, Handler: rest.Plain(a.showReport, Report{}),
-			Query: []string{"period", "item", "byProject", "after", "limit", "format"},
+			Query: reportQuery,
 			Summary: "Report what was used in a month, a quarter, a year or the terms of the licenses, and what " +
 				"follows from it; item may be given several times"},
 	}

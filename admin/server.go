@@ -45,12 +45,12 @@ type Server struct {
 	UUID    string `json:"uuid"`    // the server UUID, for which a vendor activates a license [SRV-1]
 	Binding string `json:"binding"` // what the UUID depends on: hardware or key [SRV-2]
 	Version string `json:"version"` // the version of muster that runs
-	// Starting, serving, not serving, or following: another node of the cluster serves.
+	// One of starting, serving, not serving, and following (another node of the cluster serves).
 	State         string    `json:"state"`
 	StateText     string    `json:"stateText"`     // the reason for the state, in words
 	Ready         bool      `json:"ready"`         // devices are served
 	Started       time.Time `json:"started"`       // when the process started
-	DeviceAddress string    `json:"deviceAddress"` // host:port where devices are served
+	DeviceAddress string    `json:"deviceAddress"` // where devices are served, as host:port
 	// The public key by which devices recognize the server: 32 bytes in hexadecimal.
 	HandshakeKey string `json:"handshakeKey"`
 	Moved        bool   `json:"moved"`   // it is on another machine: licenses bound to the old UUID are suspended
@@ -235,11 +235,13 @@ func (a *healthAPI) routes() []route {
 	return []route{
 		{Method: "GET", Path: "/healthz", Handler: rest.Plain(monitoring.Alive, plainText),
 			Summary: "Say that the process lives"},
-		{Method: "GET", Path: "/readyz", Handler: rest.Plain(a.ready, plainText), Query: []string{"follower"},
+		{Method: "GET", Path: "/readyz", Handler: rest.Plain(a.ready, plainText),
+			Query: rest.Query{rest.Param("follower", "With ok, a node that follows its leader counts as ready.")},
 			Summary: "Say whether devices are served; 503 if not. With follower=ok a node of a cluster that " +
 				"follows its leader is ready too"},
 		{Method: "GET", Path: "/metrics", Needs: access.ScopeMetrics, Handler: rest.Plain(a.metrics(), plainText),
-			Query: []string{"name[]"}, Summary: "Metrics for Prometheus"},
+			Query:   rest.Query{rest.Param("name[]", "Only the metric with this name. It may be repeated.")},
+			Summary: "Metrics for Prometheus"},
 	}
 }
 

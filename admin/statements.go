@@ -22,9 +22,9 @@ func (a *statementAPI) routes() []route {
 		{Method: "GET", Path: "/api/v1/statements", Needs: access.ScopeRead, Handler: rest.Gives(a.list),
 			Summary: "Show which usage statements were made, and what else the next one will say"},
 		{Method: "POST", Path: "/api/v1/statements", Needs: access.ScopeWrite, Handler: rest.Plain(a.export, plainText),
-			Query: []string{"vendor"}, Summary: "Make a usage statement for the vendor, signed by the server"},
+			Query: rest.Query{vendorParam}, Summary: "Make a usage statement for the vendor, signed by the server"},
 		{Method: "POST", Path: "/api/v1/statement-preview", Needs: access.ScopeWrite, ReadOnly: true,
-			Handler: rest.Plain(a.preview, plainText), Query: []string{"vendor"},
+			Handler: rest.Plain(a.preview, plainText), Query: rest.Query{vendorParam},
 			Summary: "Show what a usage statement would say now, without a signature"},
 	}
 }

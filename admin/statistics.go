@@ -15,14 +15,13 @@ func (a *statisticAPI) routes() []route {
 	return []route{
 		{Method: "GET", Path: "/api/v1/statistics", Needs: access.ScopeRead,
 			Handler: rest.Plain(a.showStatistics, Statistics{}),
-			Query: []string{"measure", "grain", "project", "item", "from", "to", "days", "zone", "accumulated",
-				"metered", "format"},
-			Summary: "Show a measure over time; metered=true leaves out uses on items that count seats; " +
-				"format=spreadsheet-raw is a spreadsheet with the cells of csv"},
+			Query:   statisticsQuery,
+			Summary: "Show a measure over time"},
 		{Method: "GET", Path: "/api/v1/totals", Needs: access.ScopeRead, Handler: rest.Gives(a.showTotals),
-			Query: []string{"project", "item"}, Summary: "Show the sums of all history"},
+			Query:   rest.Query{projectParam, itemParam},
+			Summary: "Show the sums of all history"},
 		{Method: "GET", Path: "/api/v1/projects/{id}/records/{kind}", Needs: access.ScopeRead,
-			Handler: rest.Plain(a.showRecords, RecordList{}), Query: []string{"day", "item", "limit", "format"},
+			Handler: rest.Plain(a.showRecords, RecordList{}), Query: recordsQuery,
 			Summary: "Show the latest reports, authorizations or denials of a day"},
 	}
 }

@@ -22,7 +22,8 @@ func (a *vendorKeyAPI) routes() []route {
 			Handler: rest.Gives(a.addVendorKey).Taking(plainText), MayCreate: true,
 			Summary: "Trust a vendor's public key"},
 		{Method: "DELETE", Path: "/api/v1/vendor-keys/{id}", Needs: access.ScopeWrite,
-			Handler: rest.Does(a.removeVendorKey), Query: []string{"suspend"},
+			Handler: rest.Does(a.removeVendorKey),
+			Query:   rest.Query{rest.Param("suspend", "With true, the key's licenses in use are suspended.")},
 			Summary: "Stop trusting a vendor key; suspend=true also suspends the license files in use that it signed"},
 	}
 }

@@ -23,7 +23,7 @@ type CustomerList struct {
 func (s *Server) customerListRoutes() []route {
 	return []route{
 		{Method: "GET", Path: "/api/v1/customers", Needs: access.Auditor, Handler: plain(listCustomers, CustomerList{}),
-			Query:   []string{"search", "sort", "before", "limit", "format"},
+			Query:   customersQuery,
 			Summary: "List or search customers, newest first"},
 		{Method: "GET", Path: "/api/v1/customers/{organization}", Needs: access.Auditor, Handler: view(showCustomer),
 			Summary: "Show a customer"},

@@ -110,7 +110,7 @@ func (s *Server) deviceLicenseRoutes() []route {
 func deviceLicenseRoutes(resource string, find finder, lists, reads, issues access.Role) []route {
 	path := "/api/v1/" + resource + "/{license}/device-licenses"
 	return []route{
-		{Method: "GET", Path: path, Needs: lists, Handler: view(find.list), Query: []string{"code", "before", "limit"},
+		{Method: "GET", Path: path, Needs: lists, Handler: view(find.list), Query: deviceLicensesQuery,
 			Summary: "List the device licenses, and what is left for more"},
 		{Method: "POST", Path: path, Needs: issues, Handler: changeReading(find.issue),
 			Summary: "License a machine that has no server; it can't be taken back"},
@@ -183,7 +183,7 @@ func (find finder) list(x *apiRequest, tx *store.Tx) (DeviceLicenseList, error) 
 	if err != nil {
 		return answer, err
 	}
-	before, limit, err := web.PageOf(x.r, 100, 1000)
+	before, limit, err := web.PageOf(x.r, pageRows, pageRowsMax)
 	if err != nil {
 		return answer, err
 	}

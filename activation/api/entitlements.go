@@ -19,7 +19,7 @@ func (s *Server) entitlementRoutes() []route {
 	return slices.Concat([]route{
 		{Method: "GET", Path: "/api/v1/entitlements", Needs: access.Auditor,
 			Handler: plain(listEntitlements, EntitlementList{}),
-			Query:   []string{"search", "organization", "order", "host", "state", "show", "sort", "before", "limit", "format"},
+			Query:   entitlementsQuery,
 			Summary: "List or search entitlements, newest first"},
 		{Method: "POST", Path: "/api/v1/entitlements", Needs: access.Issuer, Handler: change(makeEntitlement),
 			Status: 201, Summary: "Make an entitlement, and its customer if need be; an order that was sold before gets that one"},

@@ -95,7 +95,8 @@ type HostedKey struct {
 func hostedRoutes(resource string, find finder, supports, issues access.Role) []route {
 	path := "/api/v1/" + resource + "/{license}"
 	return []route{
-		{Method: "GET", Path: path + "/use", Needs: supports, Handler: rest.Gives(find.showUse), Query: []string{"search"},
+		{Method: "GET", Path: path + "/use", Needs: supports, Handler: rest.Gives(find.showUse),
+			Query:   rest.Query{rest.Param("search", "Lists only the holders whose name contains this text.")},
 			Summary: "Ask the host of a hosted license for its use and its devices"},
 		{Method: "POST", Path: path + "/free-seat", Needs: supports, Handler: rest.Takes(find.freeSeat),
 			Summary: "Free the seat of a device; a customer does so within the license's FreeCap"},

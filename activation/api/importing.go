@@ -18,13 +18,11 @@ func (s *Server) importRoutes() []route {
 		h := plain(func(x *apiRequest) error { return x.importTable(t) }, Imported{}).Taking(csvText)
 		h.Repeatable = true
 		return route{Method: "POST", Path: path, Needs: access.Issuer, Handler: h, BodyMax: ImportMax,
-			Query: []string{"dryRun", "header", "columns"},
-			Summary: summary + ": all rows, or none. dryRun=yes says what would happen, row by row. " +
-				"header is the line of the titles, or none; columns has the field of each column, with commas between"}
+			Query:   importQuery,
+			Summary: summary + ": all rows, or none"}
 	}
 	orders := importing("/api/v1/entitlement-import", "Make entitlements from a table", &tables.Orders)
-	orders.Query = append(orders.Query, "noMail")
-	orders.Summary += "; noMail=yes sends no activation codes"
+	orders.Query = importQuery.With(rest.Param("noMail", "With yes, no activation codes are mailed."))
 	return []route{importing("/api/v1/customer-import", "Make or change customers from a table", &tables.Customers), orders}
 }
 

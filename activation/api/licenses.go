@@ -83,7 +83,7 @@ func (s *Server) customerRoutes() []route {
 		{Method: "GET", Path: "/api/v1/licenses/{license}/files/{revision}", Needs: codeHolder,
 			Handler: plain(downloadLicense, plainText),
 			Summary: "Download a license file; \"newest\" is a revision too"},
-		s.description(s.customerRoutes, "muster activation API for customers"),
+		rest.Description(s.aboutCustomers()),
 	})
 }
 

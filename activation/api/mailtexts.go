@@ -11,11 +11,12 @@ import (
 	"muster/activation/outbox"
 	"muster/activation/store"
 	"muster/internal/web"
+	"muster/internal/web/rest"
 )
 
 // MailText is what customers are mailed at an event.
 type MailText struct {
-	Event   outbox.Type `json:"event"`   // the event that causes the mail
+	Event   outbox.Type `json:"event"`   // the event that causes the mail; only some events have one
 	For     Delivery    `json:"for"`     // the kind of license that the text is for
 	Subject string      `json:"subject"` // the mail's subject line, with placeholders
 	Text    string      `json:"text"`    // the mail's body, with placeholders
@@ -99,7 +100,8 @@ func (t MailText) view() MailText {
 }
 
 func (s *Server) mailTextRoutes() []route {
-	kind := []string{"for"}
+	kind := rest.Query{rest.Param("for", "The kind of license: hosted, servers or devices. "+
+		"By default, a change is for servers and devices, and the answer shows the text for servers.")}
 	return []route{
 		{Method: "GET", Path: "/api/v1/mail-texts", Needs: access.Auditor, Handler: view(listMailTexts), Query: kind,
 			Summary: "List what customers are mailed, and the placeholders"},

@@ -34,8 +34,8 @@ type MailState struct {
 func (s *Server) messageRoutes() []route {
 	return []route{
 		{Method: "GET", Path: "/api/v1/messages", Needs: access.Auditor, Handler: view(listMessages),
-			Query:   []string{"before", "limit"},
-			Summary: "List what customers, staff and webhooks were told, newest first"},
+			Query:   pageQuery,
+			Summary: "List the messages to customers, staff and webhooks, newest first"},
 		{Method: "POST", Path: "/api/v1/messages/test", Needs: access.Owner, Handler: changeOnly(testMessage),
 			Summary: "Send a test to every webhook, and to the staff's mail address"},
 		{Method: "GET", Path: "/api/v1/webhooks", Needs: access.Auditor, Handler: view(listWebhooks),
@@ -47,7 +47,7 @@ func (s *Server) messageRoutes() []route {
 		{Method: "GET", Path: "/api/v1/mail", Needs: access.Auditor, Handler: view(showMail),
 			Summary: "Show the mail server"},
 		{Method: "PUT", Path: "/api/v1/mail", Needs: access.Owner, Handler: change(setMail),
-			Summary: "Set the mail server; \"to\" is who of the staff is told", Bulk: outbound.TrustLimit},
+			Summary: "Set the mail server; \"to\" has the addresses of the staff", Bulk: outbound.TrustLimit},
 		{Method: "DELETE", Path: "/api/v1/mail", Needs: access.Owner, Handler: changeOnly(removeMail),
 			Summary: "Mail nothing any more"},
 	}

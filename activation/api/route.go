@@ -3,25 +3,18 @@ package api
 import (
 	"maps"
 	"net/http"
-	"reflect"
 	"slices"
 	"strings"
-
-	"github.com/google/jsonschema-go/jsonschema"
 
 	"muster/activation/access"
 	"muster/activation/outlook"
 	"muster/activation/sale"
-	"muster/activation/signer"
 	"muster/activation/store"
 	"muster/internal/accounts"
-	"muster/internal/backups"
 	"muster/internal/calendar"
-	"muster/internal/chain"
 	"muster/internal/web"
 	"muster/internal/web/rest"
 	"muster/internal/words"
-	"muster/license"
 	"muster/license/ledger"
 )
 
@@ -87,7 +80,7 @@ func (s *Server) staffRoutes() []route {
 		monitoringRoutes(),
 		hostedRoutes("entitlements", namedEntitlement, access.Support, access.Issuer),
 	)
-	return append(routes, s.description(s.staffRoutes, "muster activation API"))
+	return append(routes, rest.Description(s.aboutStaff()))
 }
 
 var (
@@ -96,31 +89,6 @@ var (
 	jsonLines = rest.Text("application/jsonl")
 	database  = rest.File("application/vnd.sqlite3")
 )
-
-// description is the route of an API's OpenAPI document.
-func (s *Server) description(routes func() []route, title string) route {
-	return rest.Description(rest.About[access.Role]{
-		Title: title, Version: s.Version, Description: "See docs/ACTIVATION.md.",
-		SessionCookie: access.SessionCookie, Access: whoMay, Schemas: newSchemas, Routes: routes,
-	})
-}
-
-func whoMay(role access.Role) string {
-	if role == codeHolder {
-		return "For customers: an activation code as token, or a session."
-	}
-	return "Role " + string(role) + "."
-}
-
-func newSchemas() *rest.Schemas {
-	text := &jsonschema.Schema{Type: "string"}
-	terms := &jsonschema.Schema{Type: "object", Description: "Terms of an item, under the names of the license text"}
-	return rest.NewSchemas(map[reflect.Type]*jsonschema.Schema{reflect.TypeFor[license.UUID](): text, reflect.TypeFor[signer.Terms](): terms},
-		map[reflect.Type]string{
-			reflect.TypeFor[chain.Page](): "AuditPage", reflect.TypeFor[ledger.View](): "Use",
-			reflect.TypeFor[backups.List](): "BackupList", reflect.TypeFor[backups.File](): "BackupFile",
-		})
-}
 
 // list reads an answer in one state of the store, and sends it.
 func (x *apiRequest) list(answer any, read func(*store.Tx) error) error {

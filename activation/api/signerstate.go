@@ -36,7 +36,7 @@ func (s *Server) signerRoutes() []route {
 		{Method: "PUT", Path: "/api/v1/signer/limit", Needs: access.Owner, Handler: change(limitSigner),
 			Summary: "Set how many signatures an hour are usual, and resume a signer that stopped"},
 		{Method: "GET", Path: "/api/v1/signatures", Needs: access.Auditor, Handler: showLog(store.Signatures),
-			Query: []string{"before", "limit"}, Summary: "Show every signature, newest first"},
+			Query: pageQuery, Summary: "Show every signature, newest first"},
 		{Method: "GET", Path: "/api/v1/signatures/export", Needs: access.Auditor,
 			Handler: plain(exportLog(store.Signatures), jsonLines),
 			Summary: "Export the log of signatures as it was written, oldest first"},
@@ -46,7 +46,8 @@ func (s *Server) signerRoutes() []route {
 func (s *Server) auditRoutes() []route {
 	return []route{
 		{Method: "GET", Path: "/api/v1/audit", Needs: access.Auditor, Handler: showLog(store.Audit),
-			Query: web.AuditQuery, Summary: "Show who changed what, newest first"},
+			Query:   rest.AuditFilter.With(pageQuery...),
+			Summary: "Show who changed what, newest first"},
 		{Method: "GET", Path: "/api/v1/audit/export", Needs: access.Auditor,
 			Handler: plain(exportLog(store.Audit), jsonLines),
 			Summary: "Export the audit as it was written, oldest first"},

@@ -11,6 +11,7 @@ import (
 	"muster/activation/sale"
 	"muster/activation/signer"
 	"muster/activation/store"
+	"muster/internal/web/rest"
 	"muster/internal/words"
 )
 
@@ -44,7 +45,8 @@ func (s *Server) summaryRoutes() []route {
 	return []route{
 		{Method: "GET", Path: "/api/v1/summary", Needs: access.Auditor, Handler: view(showSummary),
 			Summary: "Show how things stand"},
-		{Method: "GET", Path: "/api/v1/sales", Needs: access.Auditor, Handler: view(showSales), Query: []string{"days"},
+		{Method: "GET", Path: "/api/v1/sales", Needs: access.Auditor, Handler: view(showSales),
+			Query:   rest.Query{rest.Param("days", "How many days up to today, 1 to 1,000; default: 30.")},
 			Summary: "Count the sales and activations of each of the last days"},
 	}
 }

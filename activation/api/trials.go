@@ -31,7 +31,7 @@ type TrialOfferList struct {
 
 // NewTrial asks for a trial.
 type NewTrial struct {
-	Template string `json:"template"` // of one of the offers
+	Template string `json:"template"` // the field template of one of the offers
 	Mail     string `json:"mail"`     // the address that gets the link
 }
 

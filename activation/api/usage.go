@@ -71,7 +71,7 @@ type FitCount struct {
 func (s *Server) usageRoutes() []route {
 	return []route{
 		{Method: "GET", Path: "/api/v1/usage", Needs: access.Auditor, Handler: plain(listUsage, UsageList{}),
-			Query:   []string{"fit", "limit", "format"},
+			Query:   usageQuery,
 			Summary: "Show who outgrows a license and who hardly uses it, by usage statements"},
 	}
 }

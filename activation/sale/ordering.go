@@ -44,7 +44,7 @@ type Order struct {
 	License       string `json:"license,omitempty"`  // the id for the new license; default: the date and a random part
 	Bindings      string `json:"bindings,omitempty"` // how its servers may be bound: key or hardware; default: both
 	Note          string `json:"note,omitempty"`     // a remark for the vendor's staff
-	Draft         bool   `json:"draft,omitempty"`    // don't hand it out yet
+	Draft         bool   `json:"draft,omitempty"`    // create the license as a draft, which is not handed out yet
 
 	Row      string   `json:"-"` // see [Record.Row]
 	Contacts []string `json:"-"` // that the order gives; none: those of the stored customer

@@ -46,7 +46,7 @@ type Template struct {
 	// Recurring is for a hosted article that is paid by itself, such as monthly by card. Its licenses work for a week
 	// after the paid day, and their buyers get no reminders and no mails about payments [SALE-4].
 	Recurring bool `json:"recurring,omitempty"`
-	// DailyTrials offers a hosted trial on the customers' portal, for up to so many requests in 24 hours: 0 to 1,000.
+	// Offers a hosted trial on the customers' portal, for up to so many requests in 24 hours: 0 to 1,000.
 	// With 0, it is not offered.
 	DailyTrials int `json:"dailyTrials,omitempty"`
 

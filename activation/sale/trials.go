@@ -60,8 +60,8 @@ func (t *Template) checkOffer(tx *store.Tx) (warnings []string, err error) {
 // TrialOffer is a trial that visitors can start.
 type TrialOffer struct {
 	Template string `json:"template"` // names the offer in a request
-	Name     string `json:"name"`     // of what is tried, for people
-	Days     int    `json:"days"`     // how long the trial lasts, from the confirmation
+	Name     string `json:"name"`     // what is tried, for people
+	Days     int    `json:"days"`     // how many days the trial lasts, from the confirmation
 
 	daily    int
 	products []string

@@ -59,7 +59,7 @@ type ItemReport struct {
 	// Suggested is the quota to order next, by recent use, whatever the period; missing if that is not known.
 	Suggested uint64 `json:"suggested,omitempty"`
 
-	Every string `json:"every,omitempty"` // month or year: the quota starts again [PER-1]
+	Every string `json:"every,omitempty"` // how often the quota starts again: month or year; missing: never [PER-1]
 	// If the quota starts again: the scans or pages of the busiest month or year that the report touches, also on days
 	// outside of the report.
 	MostInPeriod uint64 `json:"mostInPeriod,omitempty"`

@@ -19,9 +19,10 @@ import (
 
 // Entry is one change.
 type Entry struct {
-	Number uint64          `json:"number"`           // the entry's position in the log, from 1
-	Time   time.Time       `json:"time"`             // when the change was made
-	Who    string          `json:"who"`              // the account or token that made it
+	Number uint64    `json:"number"` // the entry's position in the log, from 1
+	Time   time.Time `json:"time"`   // when the change was made
+	// The account or token that made it, a customer, or the server itself.
+	Who    string          `json:"who"`
 	What   string          `json:"what"`             // the kind of change, such as project.edit
 	Target string          `json:"target"`           // the changed object, such as a project, an item or a device
 	Before json.RawMessage `json:"before,omitempty"` // the old values of the changed fields; missing for a new object

@@ -22,7 +22,7 @@ type TLSMode string
 
 // The modes.
 const (
-	StartTLS TLSMode = "starttls" // begun in clear, TLS before anything else is said; refused without
+	StartTLS TLSMode = "starttls" // upgraded to TLS; a server that lacks it is refused
 	TLS      TLSMode = "tls"      // from the first byte
 	NoTLS    TLSMode = "none"
 )

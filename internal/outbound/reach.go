@@ -125,7 +125,7 @@ const (
 	TrustSystem TrustMode = "system" // signed by one of the system's roots
 	TrustCA     TrustMode = "ca"     // signed by the certificate that is given
 	TrustPinned TrustMode = "pinned" // this very certificate, by its SHA-256
-	TrustAny    TrustMode = "any"    // any: an attacker in between can read everything
+	TrustAny    TrustMode = "any"    // unchecked: an attacker in between can read everything
 )
 
 // Trust says how the other side of a TLS connection shows who it is.

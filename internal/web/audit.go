@@ -7,9 +7,6 @@ import (
 	"muster/internal/chain"
 )
 
-// AuditQuery are the parameters of a list of audit entries.
-var AuditQuery = []string{"who", "from", "to", "search", "before", "limit"}
-
 // AuditFilterOf reads which entries a request asks for. from and to are moments (RFC 3339), or whole days of UTC.
 func AuditFilterOf(r *http.Request) (f chain.Filter, err error) {
 	q := r.URL.Query()

@@ -155,7 +155,7 @@ type ItemView struct {
 	Name      string    `json:"name"`              // the item, as LicenseId/ItemId
 	ChargeWay string    `json:"chargeWay"`         // what the quota counts
 	Quota     uint64    `json:"quota"`             // the licensed number of uses or seats
-	Every     string    `json:"every,omitempty"`   // month or year: the quota starts again
+	Every     string    `json:"every,omitempty"`   // how often the quota starts again: month or year; missing: never
 	Used      uint64    `json:"used"`              // the scans, pages or seats that count against the quota
 	Totals    Totals    `json:"totals"`            // the item's sums over all time
 	Uses      []UseView `json:"uses"`              // the use by project and module

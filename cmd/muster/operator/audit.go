@@ -11,7 +11,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/internal/remote"
-	"muster/internal/web"
 )
 
 // auditMax bounds an exported audit that is read for verification, bytes.
@@ -19,7 +18,8 @@ const auditMax = 1 << 30
 
 func (a *connection) auditCommands() *cobra.Command {
 	list := a.command("list", "Show who changed what, newest first", cobra.NoArgs, func(s *session, _ []string) error {
-		return showAnswer(s, http.MethodGet, remote.Path("audit")+remote.Query(s.cmd.Flags(), web.AuditQuery...), nil, func(t *table, page *chain.Page) {
+		query := remote.Query(s.cmd.Flags(), "who", "from", "to", "search", "before", "limit")
+		return showAnswer(s, http.MethodGet, remote.Path("audit")+query, nil, func(t *table, page *chain.Page) {
 			t.row("NUMBER", "TIME", "WHO", "WHAT", "TARGET", "CHANGE")
 			for _, e := range page.Entries {
 				t.row(e.Number, e.Time, e.Who, e.What, e.Target, auditChange(&e))

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/http"
 	"reflect"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -26,16 +25,22 @@ type About[Role ~string] struct {
 	Access                      func(Role) string // says in a sentence who may call a route that needs the role
 	Schemas                     func() *Schemas
 	Routes                      func() []Route[Role]
+	Fields                      Descriptions
+	// PathParameters describes the parameters of paths. A key includes the preceding part, as in "projects/{id}".
+	PathParameters map[string]string
 }
 
 // Description is the route that describes an API in OpenAPI 3.1.
 func Description[Role ~string](about About[Role]) Route[Role] {
-	return Route[Role]{Method: "GET", Path: "/api/v1/openapi.json", Handler: Gives(about.document).Giving(Body(anyObject)),
+	document := func(*http.Request) (Object, error) { return about.Document() }
+	return Route[Role]{Method: "GET", Path: "/api/v1/openapi.json", Handler: Gives(document).Giving(Body(anyObject)),
 		Summary: "This description, in OpenAPI 3.1"}
 }
 
-func (about *About[Role]) document(*http.Request) (Object, error) {
+// Document describes the API in OpenAPI 3.1.
+func (about *About[Role]) Document() (Object, error) {
 	s, paths := about.Schemas(), Object{}
+	s.describe = about.Fields
 	for _, rt := range about.Routes() {
 		path := strings.TrimSuffix(rt.Path, "{$}")
 		operations, _ := paths[path].(Object)
@@ -49,7 +54,7 @@ func (about *About[Role]) document(*http.Request) (Object, error) {
 	return Object{
 		"openapi": "3.1.0",
 		"info":    Object{"title": about.Title, "version": cmp.Or(about.Version, "unknown"), "description": about.Description},
-		"servers": []Object{{"url": "."}},
+		"servers": []Object{{"url": "../.."}}, // from the address of the document, so that it holds behind a proxy
 		"paths":   paths,
 		"components": Object{
 			"schemas": s.byName,
@@ -74,7 +79,7 @@ func (about *About[Role]) operation(s *Schemas, rt *Route[Role]) Object {
 	} else {
 		op["security"] = []Object{}
 	}
-	if parameters := rt.parameters(); len(parameters) > 0 {
+	if parameters := about.parameters(rt); len(parameters) > 0 {
 		op["parameters"] = parameters
 	}
 	if optional, ok := rt.Handler.In.(Optional); ok {
@@ -95,29 +100,13 @@ func (rt *Route[Role]) operationID() string {
 	return id
 }
 
-func (rt *Route[Role]) parameters() (list []Object) {
-	text := Object{"type": "string"}
-	for _, part := range strings.Split(rt.Path, "/") {
-		if name, ok := strings.CutPrefix(part, "{"); ok && part != "{$}" {
-			list = append(list, Object{"name": strings.TrimSuffix(name, "}"), "in": "path", "required": true, "schema": text})
-		}
-	}
-	for _, name := range rt.Query {
-		list = append(list, Object{"name": name, "in": "query", "schema": text})
-	}
-	if rt.Handler.Repeatable && rt.Method == http.MethodPost {
-		list = append(list, Object{"name": KeyHeader, "in": "header", "schema": text})
-	}
-	return list
-}
-
 func (rt *Route[Role]) responses(s *Schemas) Object {
 	answers := Object{"default": Object{"$ref": "#/components/responses/Problem"}}
 	for _, status := range rt.Statuses() {
 		answer := Object{"description": http.StatusText(status)}
 		if rt.Handler.Out != nil {
 			answer["content"] = s.Content(rt.Handler.Out)
-			if slices.Contains(rt.Query, "format") {
+			if rt.Query.has("format") {
 				answer["content"].(Object)["text/csv"] = Object{"schema": Object{"type": "string"}}
 			}
 		}
@@ -151,10 +140,11 @@ func anyObject(*Schemas) Object {
 
 // Schemas are the schemas of the types that an API reads and writes, by name.
 type Schemas struct {
-	byName Object
-	types  map[reflect.Type]*jsonschema.Schema
-	names  map[reflect.Type]string
-	err    error // of the first type that has no schema
+	byName   Object
+	types    map[reflect.Type]*jsonschema.Schema
+	names    map[reflect.Type]string
+	describe Descriptions // nil outside a document
+	err      error        // of the first type that has no schema
 }
 
 // NewSchemas makes schemas. types have a schema of their own, such as {Type: "string"}
@@ -164,6 +154,7 @@ func NewSchemas(types map[reflect.Type]*jsonschema.Schema, names map[reflect.Typ
 	s := &Schemas{byName: Object{}, names: names, types: map[reflect.Type]*jsonschema.Schema{
 		reflect.TypeFor[time.Time]():       {Type: "string", Format: "date-time"},
 		reflect.TypeFor[json.RawMessage](): {},
+		reflect.TypeFor[[]byte]():          {Type: "string", ContentEncoding: "base64"},
 	}}
 	for t, schema := range types {
 		s.types[t] = schema
@@ -184,6 +175,9 @@ func (s *Schemas) Of(v any) Object {
 		schema, err := s.Type(t)
 		if err != nil && s.err == nil {
 			s.err = fmt.Errorf("schema of %v: %w", t, err)
+		}
+		if err == nil && s.describe != nil {
+			s.publish(t, schema)
 		}
 		s.byName[name] = schema
 	}

@@ -7,6 +7,9 @@
 // The handler reads and writes the JSON. [Description] describes the API in OpenAPI 3.1, from
 // the routes and the types of these functions, so the description can't fall behind.
 //
+// The comment of a field is its description, once "make reference" has run. A field is required unless its JSON tag
+// has omitempty or omitzero, or it has the tag api:"optional".
+//
 // [Mux] serves the routes, and refuses unknown methods and paths. For each request the server
 // checks the caller's role, calls [Route.Check] and [Route.Serve], and answers their errors.
 package rest
@@ -17,7 +20,6 @@ import (
 	"errors"
 	"net/http"
 	"reflect"
-	"slices"
 
 	"muster/internal/web"
 	"muster/internal/words"
@@ -29,10 +31,10 @@ type Route[Role ~string] struct {
 	Needs        Role // the lowest role that may call it; "" for everybody
 	Handler      Handler
 	Summary      string
-	Query        []string // parameters that it knows; any other is refused
-	BodyMax      int64    // bytes; 0 for the server's default
-	Status       int      // of a successful answer; 0 for 200, or for 204 if the answer has no body
-	MayCreate    bool     // it answers 201 instead after [Created]
+	Query        Query // parameters that it knows; any other is refused
+	BodyMax      int64 // bytes; 0 for the server's default
+	Status       int   // of a successful answer; 0 for 200, or for 204 if the answer has no body
+	MayCreate    bool  // it answers 201 instead after [Created]
 
 	// Bulk is set if the JSON may have a long list or a bundle of certificates, in up to [BulkMax] bytes. It tells the
 	// limit in the user's words, for the refusal of a larger request.
@@ -94,9 +96,9 @@ func (rt *Route[Role]) Check(r *http.Request) error {
 		return nil
 	}
 	for name := range r.URL.Query() {
-		if !slices.Contains(rt.Query, name) {
+		if !rt.Query.has(name) {
 			return web.RefuseField(http.StatusBadRequest, "unknown-parameter", name,
-				"%s has no parameter %q; %s", rt.Path, name, known(rt.Query))
+				"%s has no parameter %q; %s", rt.Path, name, known(rt.Query.Names()))
 		}
 	}
 	return nil
@@ -149,7 +151,7 @@ type Handler struct {
 	// In and Out describe the bodies of the request and of a successful answer: a value of the
 	// body's type, a [Body], or nil for no body.
 	In, Out any
-	// Repeatable says that a POST may be sent again with the same [KeyHeader].
+	// Repeatable says that a POST or PATCH may be sent again with the same [KeyHeader].
 	Repeatable bool
 }
 
