@@ -108,6 +108,11 @@ lint: typecheck ## gofmt, go vet, staticcheck, the Go packages against each rele
 	internal/released/apidiff.sh
 	$(GO) run ./internal/released/publicnames
 
+.PHONY: reference
+reference: ## write the generated pages of docs/reference, and the descriptions of the APIs' fields
+	MUSTER_REFERENCE=write $(QUICK) -count=1 -p 1 -run '^TestReference$$' ./admin ./activation/api \
+	  ./cmd/muster/program ./cmd/muster-vendor ./internal/testing/reference
+
 .PHONY: public-names
 public-names: # write the list of the Go packages' public names, which "make lint" compares them with
 	$(GO) run ./internal/released/publicnames -update

@@ -10,6 +10,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"muster/admin/access"
+	"muster/internal/testing/reference"
 )
 
 // Every route that docs/API.md names exists. openapi.json has all of them, see TestOpenAPI.
@@ -63,4 +66,13 @@ func (b *bed) asDescribed(r *http.Request, answer *http.Response) {
 			b.t.Errorf("%s %s: %v in %s", r.Method, r.URL.Path, err, body)
 		}
 	}
+}
+
+func TestReference(t *testing.T) {
+	reference.CheckAPIs(t, reference.API[access.Scope]{
+		Page: "admin-api", Title: "Routes of the license server", About: newBed(t).admin.about(),
+		Introduction: "[The HTTP APIs](../API.md) explains tokens, errors and pages. In the examples, " +
+			"`MUSTER_URL` is the portal's address,\nsuch as `http://127.0.0.1:48080`. `MUSTER_TOKEN` comes from " +
+			"[muster token create](muster.md#muster-token-create).",
+	})
 }

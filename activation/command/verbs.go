@@ -16,7 +16,7 @@ var queryUsage = map[string]string{
 	"fit":          "full, outgrows, unused, fits or unknown",
 	"organization": "only this customer's entitlements",
 	"before":       "continue before this number",
-	"limit":        "how many at most",
+	"limit":        "largest number of entries",
 	"format":       "csv for a table",
 }
 
@@ -54,7 +54,7 @@ var groups = []group{
 			method: "PUT", path: "templates/%s", changes: "templates", key: "name", outdated: otherTemplate, fields: []field{
 				{"model", "model", text, issue.ModelNames() + "; it fills in what the items leave out"},
 				{"items", "items", items, "YAML file with Items, as for \"muster-vendor draft\", without Start and Expiry (required for a new one)"},
-				{"description", "description", text, "for people"},
+				{"description", "description", text, "what the article is, for people"},
 				{"months", "months", number, "how long it lasts, such as 12"},
 				{"days", "days", number, "the time in days instead of months"},
 				{"support-months", "supportMonths", number, "how long there is support"},
@@ -78,7 +78,7 @@ var groups = []group{
 			method: "PUT", path: "customers/%s", fields: []field{
 				{"name", "name", text, "name for people (required)"},
 				{"contact", "contacts", list, "mail address that gets the mails about licenses (repeatable)"},
-				{"note", "note", text, "for your staff"},
+				{"note", "note", text, "remark for your staff"},
 			}},
 		{use: "remove ORGANIZATION", short: "Remove a customer who has no entitlements",
 			method: "DELETE", path: "customers/%s"},
@@ -97,7 +97,7 @@ var groups = []group{
 				{"organization", "customer.organization", text, "id of the customer's organization"},
 				{"name", "customer.name", text, "name of a new customer"},
 				{"contact", "customer.contacts", list, "mail address, which finds or makes the customer (repeatable)"},
-				{"template", "template", text, "template"},
+				{"template", "template", text, "name of the article to sell"},
 				articles,
 				quota,
 				{"items", "items", items, "YAML file with further or changed Items"},
@@ -209,7 +209,7 @@ var groups = []group{
 			method: "POST", path: "tokens", alone: "secret", fields: []field{
 				{"name", "name", text, "name for people (required)"},
 				{"role", "role", text, "auditor, support, issuer or owner (required)"},
-				{"expires", "expiresIn", text, "such as 90d (default: never)"},
+				{"expires", "expiresIn", text, "how long the token is valid, such as 90d (default: never)"},
 			}},
 		{use: "revoke ID", short: "Revoke a token", method: "DELETE", path: "tokens/%s"},
 	}},
@@ -244,7 +244,7 @@ var groups = []group{
 		{use: "set", short: "Set the mail server; what you do not name stays",
 			method: "PUT", path: "mail", changes: "mail", outdated: otherServer, trust: true, fields: []field{
 				{"host", "host", text, "mail server (required at first)"},
-				{"port", "port", number, "port"},
+				{"port", "port", number, "port of the mail server"},
 				{"tls", "tls", text, "starttls, tls or none"},
 				{"from", "from", text, "sender (required at first)"},
 				{"to", "to", text, "who of your staff is told; several are separated by \";\" (required at first)"},
@@ -277,13 +277,13 @@ var single = []verb{
 		method: "POST", path: "renewals",
 		rows: "entitlements", columns: []string{"license", "customer", "before", "after", "note"},
 		others: "leftOut", otherColumns: []string{"license", "customer", "lastDay", "why"}, fields: []field{
-			{"until", "until", text, "those whose last day is not after this one (required)"},
+			{"until", "until", text, "renew the licenses that end on or before this day (required)"},
 			{"months", "months", number, "how much longer they last, such as 12"},
-			{"days", "days", number, "the same in days"},
-			{"organization", "organization", text, "of this customer alone"},
-			{"template", "template", text, "made of this template alone"},
-			{"license", "licenses", list, "only this one among them (repeatable)"},
-			{"preview", "preview", truth, "only say which"},
+			{"days", "days", number, "the time in days instead of months"},
+			{"organization", "organization", text, "only the licenses of this customer"},
+			{"template", "template", text, "only the licenses of this template"},
+			{"license", "licenses", list, "only this license (repeatable)"},
+			{"preview", "preview", truth, "show what would be renewed, and change nothing"},
 			reason,
 		}},
 	{use: "messages", short: "List the messages to customers, staff and webhooks, newest first",

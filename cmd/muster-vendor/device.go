@@ -44,7 +44,8 @@ beside it, and together they never get more than its quota. Keep the register wi
 	f := c.Flags()
 	f.StringVar(&d.order.Item, "item", "", "item id (default: the only item)")
 	f.Uint32Var(&d.order.Uses, "uses", 0, "scans or pages that the device gets, for an item that counts them")
-	f.StringVar(&d.lastDay, "last-day", "", "such as 2027-12-31 (default: the last day of the item's grace or period); "+
+	f.StringVar(&d.lastDay, "last-day", "", "last valid day, such as 2027-12-31 "+
+		"(default: the last day of the item's grace or period); "+
 		"a day in the next period takes the uses from that period")
 	f.StringVar(&d.order.Label, "label", "", "what people call the machine")
 	f.Uint32Var(&d.order.Replaces, "replaces", 0, "number of a device license whose seat this machine takes over: a move")

@@ -23,6 +23,7 @@ import (
 
 	"muster/activation/command"
 	"muster/internal/build"
+	"muster/internal/examples"
 	"muster/internal/input"
 	"muster/internal/remote"
 	"muster/license"
@@ -108,6 +109,7 @@ From nothing to a license that a customer can import:
 	root.AddCommand(p.keygen(), p.draft(), p.activate(), p.deviceLicense(), p.revise(), p.trial(), p.inspect(), p.verify(), p.statement(), p.serve(), p.backup(), p.restore())
 	command.Add(root, func() { p.started = true })
 	remote.ExplainArgs(root)
+	examples.AddTo(root)
 	remote.GroupCommands(root, helpGroups)
 	p.warnOfRepeats(input.Commands(root), false)
 	return root

@@ -169,6 +169,8 @@ var arrows = map[string][]string{
 	},
 
 	"internal/released/publicnames": {},
+	"internal/examples":             {},
+	"internal/testing/reference":    {"internal/examples", "internal/manual", "internal/web/rest", "license"},
 }
 
 // libraryImporters lists the only packages that may import each large library.
@@ -176,7 +178,7 @@ var libraryImporters = map[string][]string{
 	"github.com/panjf2000/gnet/v2":        {"engine/front", "bench/peer"},
 	"github.com/dgraph-io/badger/v4":      {"storage"},
 	"github.com/vmihailenco/msgpack/v5":   {"protocol"},
-	"github.com/prometheus/client_golang": {"activation/api", "admin/metrics", "internal/monitoring"},
+	"github.com/prometheus/client_golang": {"activation/api", "admin/metrics", "internal/monitoring", "internal/testing/reference"},
 	"github.com/wneessen/go-mail":         {"internal/outbound"},
 	"modernc.org/sqlite":                  {"activation/store"},
 	"github.com/go-webauthn/webauthn":     {"internal/accounts"},

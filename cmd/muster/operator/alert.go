@@ -246,7 +246,7 @@ func (a *connection) alertMail() *cobra.Command {
 	})
 	f := set.Flags()
 	f.StringVar(&in.Host, "host", "", "mail server, a name or an IP address, with or without :PORT")
-	f.IntVar(&in.Port, "port", 0, "its port (default: 587 for starttls, 465 for tls, 25 for none)")
+	f.IntVar(&in.Port, "port", 0, "port of the mail server (default: 587 for starttls, 465 for tls, 25 for none)")
 	f.StringVar(&tls, "tls", "starttls", "starttls, tls or none")
 	f.StringVar(&in.From, "from", "", "sender's address")
 	f.StringVar(&in.To, "to", "", "recipients, separated by \";\"")

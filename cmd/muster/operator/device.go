@@ -198,7 +198,7 @@ func (a *connection) refusedDevicesCommand() *cobra.Command {
 		})
 	})
 	f := cmd.Flags()
-	f.String("project", "", "of this project")
+	f.String("project", "", "only the devices of this project")
 	f.String("item", "", "refused on this item, LicenseId/ItemId")
 	f.Uint("limit", 50, "how many")
 	return cmd

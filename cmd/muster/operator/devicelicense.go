@@ -50,10 +50,11 @@ func (a *connection) issueDeviceLicenseCommand() *cobra.Command {
 	f := cmd.Flags()
 	f.StringVar(&in.Item, "item", "", "name or LICENSE/ITEM (default: the only item that can have device licenses)")
 	f.StringVar(&in.Project, "project", "", "project that it counts for (default: the first one with the item)")
-	f.StringVar(&in.LastDay, "last-day", "", "such as 2027-12-31 (default: in a year, or when the item or its period ends); "+
+	f.StringVar(&in.LastDay, "last-day", "", "last valid day, such as 2027-12-31 "+
+		"(default: in a year, or when the item or its period ends); "+
 		"a day in the next period takes the uses from that period")
 	f.Uint64Var(&in.Uses, "uses", 0, "scans or pages that the device gets")
-	f.Uint32Var(&in.Instances, "instances", 0, "of a concurrent-instance item (default: 1)")
+	f.Uint32Var(&in.Instances, "instances", 0, "number of instances, for a concurrent-instance item (default: 1)")
 	f.StringVar(&in.Label, "label", "", "what people call the device")
 	f.BoolVar(&yes, "yes", false, "do not ask")
 	return cmd

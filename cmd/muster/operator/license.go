@@ -44,7 +44,7 @@ func (a *connection) licenseCommands() *cobra.Command {
 		}
 		return showAnswer(s, http.MethodPatch, remote.Path("license-files", args[0]), &admin.LicenseFileChange{Archived: !undo}, showLicense)
 	})
-	archive.Flags().Bool("undo", false, "list it again")
+	archive.Flags().Bool("undo", false, "take the license out of the archive")
 	return group("license", "Show and archive imported license files", list, show, archive)
 }
 

@@ -119,7 +119,7 @@ func (a *connection) recordsCommand() *cobra.Command {
 		return s.records(path)
 	})
 	f := cmd.Flags()
-	f.String("day", "", "such as 2026-11-24 (default: today, UTC)")
+	f.String("day", "", "day of the records, such as 2026-11-24 (default: today, UTC)")
 	f.String("item", "", "only this item, LicenseId/ItemId")
 	f.Uint64("limit", 100, "maximum number of records; the server keeps about 1,000 a day")
 	f.String("format", "", formats)

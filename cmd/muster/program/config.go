@@ -68,7 +68,8 @@ func (c *serveConfig) flags(f *pflag.FlagSet) {
 	input.Names(f, "vendor-key", "license-file")
 	f.StringVar(&c.Binding, "binding", "hardware", "how a new server is bound: hardware, or key for containers and clusters")
 	f.StringVar(&c.Rebind, "rebind", "", `UUID to take after a part of the machine has changed; "muster status" names it`)
-	f.IntVar(&c.Loops, "loops", c.Loops, "event loops for devices")
+	f.IntVar(&c.Loops, "loops", c.Loops, "event loops for devices, 1 to 64 (default: one less than the processors)")
+	f.Lookup("loops").DefValue = "" // the help is equal on all machines
 	f.BoolVar(&c.UDP, "udp", true, "serve devices by UDP too, on the same port as TCP")
 	f.IntVar(&c.ConnectionsMax, "connections-max", c.ConnectionsMax, "maximum number of open device connections")
 	f.Uint32Var(&c.DevicesMax, "devices-max", c.DevicesMax, "maximum number of devices that the server remembers")

@@ -20,6 +20,7 @@ import (
 	"muster/cmd/muster/operator"
 	"muster/cmd/muster/rehearse"
 	"muster/internal/build"
+	"muster/internal/examples"
 	"muster/internal/input"
 	"muster/internal/remote"
 	"muster/server/parts"
@@ -113,6 +114,7 @@ func Root() *cobra.Command {
 	root.AddCommand(job.RunCommand(), job.UseCommand())
 	root.AddCommand(serviceCommands()...)
 	operator.AddCommands(root)
+	examples.AddTo(root)
 	remote.GroupCommands(root, helpGroups)
 	return root
 }
