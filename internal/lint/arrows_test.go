@@ -170,6 +170,7 @@ var arrows = map[string][]string{
 
 	"internal/released/publicnames": {},
 	"internal/examples":             {},
+	"internal/testing/apiclients":   {},
 	"internal/testing/reference":    {"internal/examples", "internal/manual", "internal/web/rest", "license"},
 }
 
