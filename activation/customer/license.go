@@ -37,8 +37,11 @@ func (p *licensePage) Advice(vendor pages.Brand) template.HTML {
 	switch {
 	case over && p.Trial != "":
 		return "Buy a license from " + shopLink(vendor) + " to go on."
+	case over && p.Recurring:
+		return "Pay the open invoice of " + supportLink(vendor) + ", and the program goes on with the same activation code."
 	case over && p.Hosted:
-		return "Renew it with " + shopLink(vendor) + ", and the program goes on with the same activation code."
+		return "Renew it with " + shopLink(vendor) + ", and the program goes on with the same activation code. " +
+			"A new purchase comes with a new code."
 	case over:
 		return "Renew it with " + shopLink(vendor) + " to go on."
 	case p.State == api.Active:

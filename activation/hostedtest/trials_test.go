@@ -121,6 +121,10 @@ func TestMailboxGetsOneTrial(t *testing.T) {
 	b.must(b.ask("Zenobia+2@example.org"))
 	_, err := b.confirm()
 	b.refused(err, "conflict", "has had its trial")
+	_, err = b.exchange(first.Code)
+	b.refused(err, "ended", "with the same mail address")
+	b.buy("A-1", "perpetual", "", visitor)
+	b.licensed(b.key(first), "")
 }
 
 func TestPurchaseKeepsTheTrialsCode(t *testing.T) {
@@ -176,6 +180,36 @@ func TestBoughtTrialAfterARestore(t *testing.T) {
 				b.checkIn(pc, protocol.InvalidItem)
 			})
 		}
+	}
+}
+
+func TestRefundFindsABoughtTrialAfterARestore(t *testing.T) {
+	b := newTrialBed(t)
+	trial := b.start()
+	pc, restore := b.licensed(b.key(trial), ""), b.backup()
+	b.buy("A-1", "perpetual", "", visitor)
+	restore()
+	b.check("host1")
+	if other := b.buy("A-2", "perpetual", "", visitor); other.Code == trial.Code {
+		t.Error("another order took the code of the lost one")
+	}
+	b.must(b.Call("POST", "sale-facts", api.Facts{
+		Order: "A-1", Line: "1", Template: "perpetual", State: "refunded", AsOf: b.Now(),
+		Customer: api.Customer{Contacts: []string{visitor}},
+	}, nil))
+	b.must(b.Arrived(trial.License))
+	b.checkIn(pc, protocol.InvalidItem)
+}
+
+func TestErasureSparesTheVisitorsEmployer(t *testing.T) {
+	b := newTrialBed(t)
+	employer := api.Customer{Name: "Big Corp", Contacts: []string{"boss@example.org", visitor}}
+	b.must(b.Call("PUT", "customers/77", employer, nil))
+	b.start()
+	b.erase(b.buy("A-1", "perpetual", "", visitor))
+	b.must(b.Call("GET", "customers/77", nil, &employer))
+	if employer.Name != "Big Corp" {
+		t.Errorf("the employer is now %+v", employer)
 	}
 }
 

@@ -111,11 +111,18 @@ func (e *erasure) eraseRecords(tx *store.Tx) error {
 		"'$.erased', json('true')) WHERE organization = ?", e.organization)
 }
 
-// eraseVisitors erases the customers under which the buyer had started trials, unless they have other licenses.
+// eraseVisitors erases the customers that the buyer's trials have made, unless they have a name or a license by now.
 func (e *erasure) eraseVisitors(tx *store.Tx) error {
 	former, err := store.Values[string](tx, "SELECT DISTINCT doc ->> '$.visitor.customer' AS former FROM entitlements "+
 		"WHERE organization = ? AND former NOT IN (SELECT organization FROM entitlements)", e.organization)
 	for _, organization := range former {
+		row, _, err := Customers.One(tx, "organization = ?", organization) // a removed one is still in the audit
+		if err != nil {
+			return err
+		}
+		if row.V.HasName() || len(row.V.Contacts) > 1 {
+			continue
+		}
 		if err := e.Erase(tx, organization); err != nil {
 			return err
 		}

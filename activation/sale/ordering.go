@@ -96,7 +96,7 @@ func (cl Clerk) Sell(tx *store.Tx, in *Order, customer *Customer) (made Entitlem
 		return made, err
 	}
 	if in.byVisitor {
-		e.Visitor = &VisitorTrial{mailboxOf(in.Contacts[0]), productsOf(e.Items), e.Organization}
+		e.Visitor = &VisitorTrial{mailboxOf(in.Contacts[0]), e.Items[0]["Product"], e.Organization}
 	}
 	cl.giveCode(&e)
 	e.CodeOwed = e.State != Draft && !e.MailsCode(cl.Unix()) && !in.NoMail

@@ -121,6 +121,21 @@ func joinStates(states []State) string {
 	return words.Joined(names, "or")
 }
 
+// howToGoOn is the advice after the end. In most shops, a new subscription is a new order.
+func (e *Record) howToGoOn(vendor string) string {
+	switch {
+	case e.isVisitorTrial():
+		return "it was a trial; buy a license from " + vendor + " with the same mail address, and this code goes on"
+	case e.Trial != "":
+		return "it was a trial; buy a license from " + vendor
+	case e.Recurring && !e.Canceled:
+		return "pay the open invoice to renew it with " + vendor
+	case e.Recurring:
+		return "renew it with " + vendor + ", or subscribe again and enter the new code"
+	}
+	return "renew it with " + vendor
+}
+
 // CheckServed says in the buyer's words why no host serves the license.
 func (e *Record) CheckServed(vendor string, now int64) error {
 	refuse := func(kind State, format string, args ...any) error {
@@ -133,9 +148,9 @@ func (e *Record) CheckServed(vendor string, now int64) error {
 		return refuse(Suspended, "this license is suspended; ask %s about it", vendor)
 	case e.Canceled && e.GraceEnd <= now && now < e.Expires+paymentDays*day:
 		// A grant may have the week for a payment. Only this kind ends it if a restored host has forgotten the grant.
-		return refuse(Revoked, "this license was canceled, and ended on %s; renew it with %s", LastDay(e.Expires), vendor)
+		return refuse(Revoked, "this license was canceled, and ended on %s; %s", LastDay(e.Expires), e.howToGoOn(vendor))
 	case e.State == Ended || e.GraceEnd <= now:
-		return refuse(Ended, "this license ended on %s; renew it with %s", LastDay(e.Expires), vendor)
+		return refuse(Ended, "this license ended on %s; %s", LastDay(e.Expires), e.howToGoOn(vendor))
 	case e.Devices:
 		return web.Refuse(http.StatusConflict, "not-hosted", "this license is for devices without a server; "+
 			"get a device license for this device")

@@ -16,9 +16,9 @@ import (
 
 // VisitorTrial marks a license that began as such a trial. It stays after the purchase.
 type VisitorTrial struct {
-	Mailbox  string   `json:"mailbox"` // see mailboxOf
-	Products []string `json:"products"`
-	Customer string   `json:"customer"` // number; the purchase may belong to another one
+	Mailbox  string `json:"mailbox"` // see mailboxOf
+	Product  string `json:"product"`
+	Customer string `json:"customer"` // number; the purchase may belong to another one
 }
 
 // DailyTrialsMax bounds [Template.DailyTrials].
@@ -46,9 +46,9 @@ func (t *Template) checkOffer(tx *store.Tx) (warnings []string, err error) {
 		return nil, nil
 	case t.DailyTrials < 0 || t.DailyTrials > DailyTrialsMax:
 		return nil, web.Invalid("dailyTrials", "%d trials a day: expected 0 to %d", t.DailyTrials, DailyTrialsMax)
-	case !t.Trial || !t.Hosted || t.Days == 0 || t.MovesMax > 0:
-		return nil, web.Invalid("dailyTrials", "visitors can start only a hosted trial with a number of days and "+
-			"without moves; change the article, or set its trials a day to 0")
+	case !t.Trial || !t.Hosted || t.Days == 0 || t.MovesMax > 0 || len(productsOf(t.Items)) > 1:
+		return nil, web.Invalid("dailyTrials", "visitors can start only a hosted trial of one product, with a number of "+
+			"days and without moves; change the article, or set its trials a day to 0")
 	}
 	mail, err := outbox.MailOf(tx)
 	if mail == nil {
@@ -63,8 +63,8 @@ type TrialOffer struct {
 	Name     string `json:"name"`     // what is tried, for people
 	Days     int    `json:"days"`     // how many days the trial lasts, from the confirmation
 
-	daily    int
-	products []string
+	daily   int
+	product string
 }
 
 // TrialOffers are none without a mail server.
@@ -80,8 +80,8 @@ func TrialOffers(tx *store.Tx) ([]TrialOffer, error) {
 		if err := named.name(tx); err != nil {
 			return nil, err
 		}
-		name := cmp.Or(named.Alias, t.Items[0]["Product"])
-		offers = append(offers, TrialOffer{t.Name, name, t.Days, t.DailyTrials, productsOf(t.Items)})
+		product := t.Items[0]["Product"]
+		offers = append(offers, TrialOffer{t.Name, cmp.Or(named.Alias, product), t.Days, t.DailyTrials, product})
 	}
 	return offers, err
 }
@@ -100,9 +100,8 @@ func TrialOfferOf(tx *store.Tx, template string) (TrialOffer, error) {
 }
 
 // visitorTrials are the licenses that began as a mailbox's trial of one of some products.
-func visitorTrials(tx *store.Tx, address string, products []string) ([]store.Row[Record], error) {
-	return Records.All(tx, "doc ->> '$.visitor.mailbox' = ? AND EXISTS "+
-		"(SELECT 1 FROM json_each(doc, '$.visitor.products') WHERE value"+inList+") ORDER BY id",
+func visitorTrials(tx *store.Tx, address string, products ...string) ([]store.Row[Record], error) {
+	return Records.All(tx, "doc ->> '$.visitor.mailbox' = ? AND doc ->> '$.visitor.product'"+inList+" ORDER BY id",
 		mailboxOf(address), store.List(products))
 }
 
@@ -115,7 +114,7 @@ func (e *Record) mailsTo(tx *store.Tx, address string) (bool, error) {
 
 // EarlierTrial is the license that an address has got from an offer for the same product, nil for none.
 func (cl Clerk) EarlierTrial(tx *store.Tx, offer TrialOffer, address string) (*Entitlement, error) {
-	rows, err := visitorTrials(tx, address, offer.products)
+	rows, err := visitorTrials(tx, address, offer.product)
 	if err != nil || len(rows) == 0 {
 		return nil, err
 	}
@@ -141,26 +140,37 @@ func (e *Record) isVisitorTrial() bool {
 	return e.Visitor != nil && e.Trial != "" && e.IsHosted() && e.Moves == 0 && !e.stoppedByStaff()
 }
 
-// trialToContinue is the visitor's trial that a new license replaces, nil for none. The license has to work at once,
-// and its mails have to go to the trial's address [ACT-4].
+// trialToContinue is the visitor's trial that a new license replaces, nil for none. The license's mails have to go to
+// the trial's address [ACT-4].
 func (e *Record) trialToContinue(tx *store.Tx, c *Customer, now int64) (*store.Row[Record], error) {
-	works := e.MailsCode(now) && SpanOf(e.Items).start <= now
-	if !works || !e.IsHosted() || e.Trial != "" || e.OwnID || e.lost != nil {
+	if !e.IsHosted() || e.State == Draft || e.Trial != "" || e.OwnID || e.lost != nil {
 		return nil, nil
 	}
 	for _, address := range e.Recipients(c) {
-		rows, err := visitorTrials(tx, address, productsOf(e.Items))
+		rows, err := visitorTrials(tx, address, productsOf(e.Items)...)
 		if err != nil {
 			return nil, err
 		}
 		for _, row := range rows {
-			own, err := row.V.mailsTo(tx, address)
-			if err != nil || own && row.V.isVisitorTrial() {
+			if fits, err := e.continues(tx, &row.V, address, now); err != nil || fits {
 				return &row, err
 			}
 		}
 	}
 	return nil, nil
+}
+
+// continues is true for a license that works at once. But if a restore has lost the trial's purchase, it is true only
+// for that sale, even after a refund.
+func (e *Record) continues(tx *store.Tx, trial *Record, address string, now int64) (bool, error) {
+	if own, err := trial.mailsTo(tx, address); err != nil || !own || !trial.isVisitorTrial() {
+		return false, err
+	}
+	lost, err := trial.NewerReceipt(tx)
+	if lost != nil && lost.Sale != "" {
+		return lost.Sale == e.saleDigest() && lost.isLineOf(e), err
+	}
+	return e.MailsCode(now) && SpanOf(e.Items).start <= now, err
 }
 
 func (cl Clerk) replaceTrial(tx *store.Tx, e *Record, trial *store.Row[Record]) error {
