@@ -86,7 +86,8 @@ func (a *shared) addressWarnings(in *Addresses) (warnings []string) {
 	if a.DeviceURL() != "" && !slices.ContainsFunc(in.Addresses, byHTTP) {
 		warnings = append(warnings, "devices are served by HTTP too, but license keys do not say where, so web pages do not find the server; set an address that begins with https:// as well")
 	}
-	if host := web.HostOf(a.DeviceAddr()); !local && web.IsLoopback(host) {
+	portInKeys := slices.ContainsFunc(in.Addresses, func(address string) bool { return !byHTTP(address) })
+	if host := web.HostOf(a.DeviceAddr()); !local && portInKeys && web.IsLoopback(host) {
 		warnings = append(warnings, "devices are served at "+a.DeviceAddr()+", which other machines do not reach, unless a proxy forwards to it; start the server with a --listen address of the network")
 	}
 	return warnings
