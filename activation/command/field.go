@@ -3,6 +3,7 @@ package command
 import (
 	"cmp"
 	"fmt"
+	"io"
 	"slices"
 	"strconv"
 	"strings"
@@ -108,7 +109,7 @@ func (f field) value(c *cobra.Command, flag *pflag.Flag) (any, error) {
 		}
 		return values, err
 	case items:
-		return readItems(flag.Value.String())
+		return readItems(c.InOrStdin(), flag.Value.String())
 	case textFile:
 		return readText(flag.Value.String())
 	case secret:
@@ -130,8 +131,8 @@ func readText(path string) (string, error) {
 }
 
 // readItems reads the items of a YAML description.
-func readItems(path string) ([]signer.Terms, error) {
-	data, err := input.File(path, textMax)
+func readItems(stdin io.Reader, path string) ([]signer.Terms, error) {
+	data, err := input.FileOrStdin(path, stdin, textMax)
 	if err != nil {
 		return nil, err
 	}

@@ -53,7 +53,7 @@ var groups = []group{
 		{use: "set NAME", short: "Make or change a template; other settings stay",
 			method: "PUT", path: "templates/%s", changes: "templates", key: "name", outdated: otherTemplate, fields: []field{
 				{"model", "model", text, issue.ModelNames() + "; it fills in what the items leave out"},
-				{"items", "items", items, "YAML file with Items, as for \"muster-vendor draft\", without Start and Expiry (required for a new one)"},
+				{"items", "items", items, "YAML file with Items, as for \"muster-vendor draft\", without Start and Expiry; - is standard input (required for a new one)"},
 				{"description", "description", text, "what the article is, for people"},
 				{"months", "months", number, "how long it lasts, such as 12"},
 				{"days", "days", number, "the time in days instead of months"},
@@ -206,7 +206,7 @@ var groups = []group{
 			method: "GET", path: "tokens",
 			rows: "tokens", columns: []string{"id", "name", "role", "created", "expires"}},
 		{use: "create", short: "Make a token; it is shown once",
-			method: "POST", path: "tokens", alone: "secret", fields: []field{
+			method: "POST", path: "tokens", alone: "token", fields: []field{
 				{"name", "name", text, "name for people (required)"},
 				{"role", "role", text, "auditor, support, issuer or owner (required)"},
 				{"expires", "expiresIn", text, "how long the token is valid, such as 90d (default: never)"},
