@@ -14,4 +14,6 @@ auditwheel show "$wheel" >"$home/platform"
 grep -q '"manylinux_2_17_' "$home/platform" || { cat "$home/platform"; exit 1; }
 ruff check --quiet --no-cache ../..
 mypy
+pip install --quiet --requirement ../../examples/stripe/requirements.txt types-waitress
+mypy --strict ../../examples/stripe/*.py
 pytest -q -p no:cacheprovider
