@@ -7,7 +7,9 @@ version=$1 os=${2%/*} arch=${2#*/} source=$(realpath "$3")
 cd "$(dirname "$0")"
 ./archive.sh "$source"
 if [ "$os" = linux ]; then
-  packages/build.sh "$version" "$arch" "$source/muster" "$(dirname "$source")"
+  for program in muster muster-vendor; do
+    packages/build.sh "$version" "$arch" "$source/$program" "$(dirname "$source")"
+  done
 elif [ "$os" = windows ] && command -v makensis >/dev/null; then
   makensis -V2 -DVERSION="$version" -DSOURCE="$source" -DOUT="$source.exe" windows/muster.nsi
 fi

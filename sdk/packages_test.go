@@ -44,6 +44,7 @@ func TestRelease(t *testing.T) {
 func checkFiles(t *testing.T, dist, version string) {
 	names := strings.NewReplacer("V", version, "DEB", strings.Replace(version, "-", "~", 1), "PY", strings.Replace(version, "-dev", ".dev0", 1))
 	want := strings.Fields(names.Replace(`SHA256SUMS muster-V-linux-amd64.tar.gz muster_DEB-1_amd64.deb muster-DEB-1.x86_64.rpm
+		muster-vendor_DEB-1_amd64.deb muster-vendor-DEB-1.x86_64.rpm
 		muster-V.cdx.json muster-vendor-V.cdx.json muster-bench-V.cdx.json muster-go-V.tar.gz libmuster-V-linux-amd64.tar.gz
 		muster-client-V.tgz muster-client-V.jar muster-client-V-sources.jar muster-client-V-javadoc.jar muster-client-V.pom
 		muster-android-V.aar muster-android-V-sources.jar muster-android-V-javadoc.jar muster-android-V.pom

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Installs, upgrades, removes and purges the packages in a copy of this machine's root, as
-# docs/INSTALL.md says: check.sh DIRECTORY, which has old.deb, new.deb, old.rpm, new.rpm, and
-# the programs muster-vendor and scanner. As root, on Debian, with rpm. Nothing of the machine
-# is changed.
+# docs/INSTALL.md says: check.sh DIRECTORY, which has old.deb, new.deb, old.rpm, new.rpm,
+# vendor.deb, vendor.rpm, and the programs muster-vendor and scanner. As root, on Debian, with rpm. Nothing of the
+# machine is changed.
 set -euo pipefail
 
 if [ -z "${COPY-}" ]; then
@@ -126,5 +126,17 @@ serve
 test "$(uuid)" = "$before"
 stop
 says "stay in /var/lib/muster" rpm -e muster
+test -s "$COPY/root/var/lib/muster/identity.json"
+
+echo "== the activation server: no removal deletes data, neither its own nor that of the license server"
+says "to start the server" apt install /packages/vendor.deb
+test -s "$COPY/root/usr/share/man/man1/muster-vendor-serve.1.gz"
+in_copy install -D -o muster-vendor /dev/null /var/lib/muster-vendor/activation.db
+says "also after a purge" apt purge muster-vendor
+in_copy userdel muster-vendor
+rpm -i /packages/vendor.rpm
+says "muster-vendor" in_copy runuser -u muster-vendor -- /usr/bin/muster-vendor --version
+says "stay in /var/lib/muster-vendor" rpm -e muster-vendor
+test -e "$COPY/root/var/lib/muster-vendor/activation.db"
 test -s "$COPY/root/var/lib/muster/identity.json"
 echo "== all is well"

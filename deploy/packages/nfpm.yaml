@@ -1,5 +1,5 @@
-# The .deb and .rpm of the server. deploy/packages/build.sh sets the variables.
-name: muster
+# The .deb and .rpm of a server. build.sh sets the variables, and adds muster.yaml or muster-vendor.yaml.
+name: "@NAME@"
 platform: linux
 arch: ${ARCH}
 version: ${VERSION}
@@ -9,17 +9,7 @@ priority: optional
 license: Apache-2.0
 vendor: muster
 maintainer: ${MAINTAINER}
-description: |-
-  self-hosted license server
-  muster serves software licenses inside your own network: import a license
-  file from your vendor, give license keys to applications, and see usage.
-  It needs no access to the internet.
 umask: 0o022
-
-contents:
-  - {src: "${ROOT}/usr", dst: /usr, type: tree, expand: true}
-  - {dst: /etc/muster, type: dir}
-  - {src: ../muster.yaml, dst: /etc/muster/muster.yaml, type: "config|noreplace"}
 
 overrides:
   deb:

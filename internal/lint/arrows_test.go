@@ -107,6 +107,7 @@ var arrows = map[string][]string{
 	"admin/alerts":             {"internal/outbound", "license", "internal/words", "internal/problems"},
 	"admin/audit":              {"admin/objects", "engine", "engine/catalog", "internal/chain", "internal/web"},
 	"internal/backups":         {"internal/files", "internal/accounts", "internal/problems", "internal/web"},
+	"internal/manpages":        {"internal/build"},
 	"internal/monitoring":      {"internal/backups", "internal/problems", "internal/web"},
 	"admin/usage":              {"admin/alerts", "admin/objects", "engine", "engine/catalog", "internal/forecast", "internal/quota", "internal/web", "license", "protocol"},
 	"admin/metrics":            {"admin/alerts", "engine", "engine/catalog", "license", "internal/problems", "internal/monitoring"},
