@@ -138,7 +138,8 @@ func alike(text string) string {
 // run types a command; a server goes on in the background.
 func (r *reader) run(command string) string {
 	command = strings.NewReplacer(
-		"127.0.0.1:48080", r.admin, "127.0.0.1:48091", r.customers, "127.0.0.1:4808", r.devices).Replace(command)
+		"127.0.0.1:48080", r.admin, "127.0.0.1:48091", r.customers, "127.0.0.1:4808", r.devices,
+		"127.0.0.1:4880", "127.0.0.1:0").Replace(command)
 	// Under "make test DAY=…", date would show the machine's year.
 	command = strings.ReplaceAll(command, "$(date +%Y)", time.Now().Format("2006"))
 	if r.uuid != "" {

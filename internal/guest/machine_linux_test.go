@@ -17,7 +17,7 @@ import (
 )
 
 // hangLimit is the time after which a boot or a command counts as hanging.
-const hangLimit = 20 * time.Minute
+const hangLimit = 45 * time.Minute
 
 // Without norandmaps, the emulator would translate the same libraries again for every process.
 const kernelOptions = "root=/dev/nvme0n1 rootwait rw console=ttyS0 quiet " +

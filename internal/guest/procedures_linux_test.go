@@ -39,3 +39,13 @@ func TestProcedures(t *testing.T) {
 		}
 	}
 }
+
+func TestSellingOnline(t *testing.T) {
+	m := boot(t)
+	m.run(t, "sudo tar -xf /dev/nvme0n2")
+	m.run(t, "sudo shop/run.sh -k life_of_a_buyer")
+	m.reboot(t)
+	m.run(t, "sudo systemctl is-system-running --wait")
+	m.run(t, "for unit in muster muster-vendor muster-stripe caddy; do systemctl is-active $unit || exit; done")
+	m.run(t, "curl -sS --fail http://127.0.0.1:48090/readyz")
+}

@@ -46,7 +46,7 @@ func newHost(t *testing.T, name string) *host {
 
 // run runs a command as the user op. Its error has the output.
 func (h *host) run(command ...string) (string, error) {
-	ctx, cancel := context.WithTimeout(h.t.Context(), 5*time.Minute)
+	ctx, cancel := context.WithTimeout(h.t.Context(), 15*time.Minute)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "nsenter", "--target", fmt.Sprint(h.pid), "--mount", "--net", "--uts",
 		fmt.Sprintf("--pid=/proc/%d/ns/pid_for_children", h.pid), "chroot", "--userspec", "op", "/mnt/root",

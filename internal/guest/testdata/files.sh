@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # files.sh FILE: writes a tar file with all that the guest needs: released.deb, today.deb, the activation server
-# with its unit, the manual and procedures.sh.
+# with its unit, the manual, procedures.sh, and the tests of the page "Sell online".
 set -euo pipefail
 released=df6643fe # 1.0.0
 archive=$(realpath "$1")
@@ -19,5 +19,6 @@ git archive --prefix=released/ $released | tar -x -C "$work"
 package "$work/released" released
 package . today
 go build -o "$work/" ./cmd/muster-vendor
+internal/remedies/testdata/shop/files.sh "$work/shop"
 tar -cf "$archive" docs/*.md deploy/muster-vendor.service -C internal/guest/testdata procedures.sh \
-  -C "$work" released.deb today.deb muster-vendor
+  -C "$work" released.deb today.deb muster-vendor shop

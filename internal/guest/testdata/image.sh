@@ -11,11 +11,11 @@ units=root/etc/systemd/system
 
 # The mounts of debootstrap end with their namespace, also after an interruption.
 install_debian() {
-  unshare --mount debootstrap --variant=minbase --include=systemd,systemd-sysv,udev,dbus,sudo,adduser,curl \
-    bookworm root ${MIRROR:+"$MIRROR"}
+  unshare --mount debootstrap --variant=minbase \
+    --include=systemd,systemd-sysv,udev,dbus,sudo,adduser,curl,caddy,python3-venv bookworm root ${MIRROR:+"$MIRROR"}
   rm -f root/var/cache/apt/archives/*.deb root/var/lib/apt/lists/*_* root/etc/{apt/sources.list,resolv.conf}
   echo guest >root/etc/hostname
-  echo '127.0.0.1 localhost guest licenses.test' >root/etc/hosts
+  echo '127.0.0.1 localhost guest licenses.test licenses.example.com' >root/etc/hosts
   echo '/dev/nvme0n1 / ext4 defaults 0 0' >root/etc/fstab
   chroot root useradd --create-home --shell /bin/bash alice
   echo 'alice ALL=(ALL) NOPASSWD: ALL' >root/etc/sudoers.d/alice
