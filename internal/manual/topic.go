@@ -180,7 +180,7 @@ func (m *Manual) Link(topic string) string {
 }
 
 // Topic writes what the manual says of a topic, for a terminal. Of one that has no place of
-// its own it lists the sections that speak of it; false means that there are none.
+// its own it writes the definitions, and lists the sections that speak of it; false means that there are none.
 func (m *Manual) Topic(w io.Writer, topic string) bool {
 	found, ok := m.find(topic)
 	if ok {
@@ -192,14 +192,18 @@ func (m *Manual) Topic(w io.Writer, topic string) bool {
 		fmt.Fprintf(w, "%s\n\n(%s)\n", strings.TrimSpace(t.out.String()), found.page.Title)
 		return true
 	}
-	hits := m.Search(topic)
+	defined, hits := m.writeDefinitions(w, topic), m.Search(topic)
 	if len(hits) > 0 {
-		fmt.Fprintf(w, "No topic is called %q. These sections mention it; read one with \"muster help SECTION\":\n\n", topic)
+		lead := fmt.Sprintf("No topic is called %q. ", topic)
+		if defined {
+			lead = "\n"
+		}
+		fmt.Fprintf(w, "%sThese sections mention it; read one with \"muster help SECTION\":\n\n", lead)
 	}
 	for _, h := range hits {
 		fmt.Fprintf(w, "%-40s %s\n", h.Title, h.PageTitle)
 	}
-	return len(hits) > 0
+	return defined || len(hits) > 0
 }
 
 // Topics lists the pages by their paths, which no command and no other page shares.

@@ -60,7 +60,11 @@ func (h help) command(c *cobra.Command, name string) error {
 func (h help) topic(topic string) error {
 	var inManual strings.Builder
 	h.manual.Topic(&inManual, cmp.Or(refusalIn(topic), topic))
-	answer := strings.TrimSpace(strings.Join([]string{inManual.String(), h.setting(topic) + h.commands(topic)}, "\n"))
+	setting := h.setting(topic)
+	if strings.Contains(inManual.String(), "variable: MUSTER_") { // the reference has defined it
+		setting = ""
+	}
+	answer := strings.TrimSpace(strings.Join([]string{inManual.String(), setting + h.commands(topic)}, "\n"))
 	if answer == "" {
 		return fmt.Errorf("the manual says nothing about %q; \"muster help\" lists its topics", topic)
 	}
