@@ -69,7 +69,7 @@ type Item struct {
 	Expiry            time.Time `json:"expiry,omitzero"`   // when the item expires, and its grace begins
 	End               time.Time `json:"end,omitzero"`      // when its grace ends
 	GraceSeconds      int64     `json:"graceSeconds"`      // how long it serves after its expiry, in seconds
-	OfflineForSeconds int64     `json:"offlineForSeconds"` // how long a grant lasts without contact, in seconds
+	OfflineForSeconds int64     `json:"offlineForSeconds"` // how long a grant lasts without contact, in seconds; 0: as its charge way says
 	// How long a server item keeps a seat without a check-in, in seconds; 0 for other charge ways.
 	ActiveTimeSeconds  int64 `json:"activeTimeSeconds"`
 	ActiveFromFirstUse bool  `json:"activeFromFirstUse"` // the term FromFirstUse, which has no effect on seats

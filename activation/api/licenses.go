@@ -39,7 +39,7 @@ type License struct {
 	ServersMax int            `json:"serversMax"`          // on how many servers it may be activated, 1 to 5
 	MovesLeft  int            `json:"movesLeft"`           // how often it can still move to other servers
 	Servers    []license.UUID `json:"servers"`             // the UUIDs of the servers that it is activated for
-	// The number of the newest license file; 0: not activated yet.
+	// The number of the newest license file; 0: not activated yet. A host counts its files separately.
 	Revision   uint32       `json:"revision"`
 	Activated  time.Time    `json:"activated,omitzero"`   // when it was first activated
 	LastDay    string       `json:"lastDay"`              // the last valid day, as YYYY-MM-DD

@@ -19,6 +19,10 @@ To sell and renew with curl:
 2. [Sell a license](#post-apiv1entitlements).
 3. [Renew it](#patch-apiv1entitlementslicense), or [revoke it](#post-apiv1entitlementslicensestate) after a refund.
 
+The example's license is for the customer's own server, which takes it with "muster activate LINK". If buyers paste the
+code into your program, [add a host](../guides/hosting.md#add-a-host), and set "hosted" in the article. A program gets a
+renewal with its next report or within a day, and at once when the code is pasted again.
+
 A shop with subscriptions can [state the facts of each sale](#post-apiv1sale-facts) instead of steps 2 and 3.`
 
 const customerIntroduction = "The activation server has this API on the customers' port. " +

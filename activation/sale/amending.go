@@ -297,7 +297,7 @@ func (e *Record) allow(a *Amendment) (err error) {
 type Amended struct {
 	Entitlement Entitlement  `json:"entitlement"`      // the license after the change
 	Changes     []TermChange `json:"changes"`          // the terms that differ from before
-	File        *File        `json:"file,omitempty"`   // the license file that the change made
+	File        *File        `json:"file,omitempty"`   // the license file that the change made; missing if it is hosted
 	Losses      []string     `json:"losses,omitempty"` // in a preview: what the change takes away from the customer
 	// In a preview: newer terms that the license could have. It gets them only if a change names them.
 	Newer []issue.Default `json:"newer,omitempty"`

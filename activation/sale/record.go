@@ -107,7 +107,7 @@ type Entitlement struct {
 	MovesMax   int            `json:"movesMax"`          // how often it may move to other servers, 0 to 1,000
 	Moves      int            `json:"moves"`             // how often it has moved to other servers
 	Servers    []license.UUID `json:"servers"`           // the UUIDs of the servers that it is activated for
-	// The number of the newest license file; 0: not activated yet.
+	// The number of the newest license file; 0: not activated yet. A host counts its files separately.
 	Revision   uint32    `json:"revision"`
 	Activated  time.Time `json:"activated,omitzero"`   // when it was first activated
 	Created    time.Time `json:"created"`              // when it was sold
