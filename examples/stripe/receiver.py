@@ -38,6 +38,7 @@ def setting(name: str) -> str:
 
 
 def stripe_client() -> stripe.StripeClient:
+    stripe.enable_telemetry = False  # it needs a home folder, which the service's user lacks
     base = os.environ.get("STRIPE_API_BASE") or stripe.DEFAULT_API_BASE
     return stripe.StripeClient(setting("STRIPE_API_KEY"), base_addresses={"api": base})
 
