@@ -9,10 +9,12 @@ import (
 	"testing"
 	"time"
 
+	"muster/client"
 	"muster/client/spool"
 	"muster/internal/files"
 	"muster/internal/testing/proof"
 	"muster/license"
+	"muster/protocol"
 )
 
 // The last Send of a program waits for no other process that is offline too.
@@ -83,4 +85,24 @@ func isLocked(path string) bool {
 		check(lock.Close())
 	}
 	return errors.Is(err, files.ErrLocked)
+}
+
+// Each process that takes a stream outdates the challenges of the others, and in a hurry they don't wait for their turn.
+func TestCheckInAmongProcessesInAHurry(t *testing.T) {
+	s, dir := oneSeat(t), t.TempDir()
+	must(s.open(t, dir).CheckIn(t.Context()))
+	for overtaken, want := range map[int]error{20: nil, 1000: client.ErrCrowded} {
+		crowd := s.through(t, func(r *protocol.Request, ask func() *protocol.Answer) error {
+			overtaken--
+			if overtaken >= 0 {
+				r.CheckIn.Challenge = 0
+			}
+			ask()
+			return nil
+		})
+		_, err := s.open(t, dir, crowd).CheckIn(t.Context())
+		if !errors.Is(err, want) {
+			t.Errorf("error %v, want %v", err, want)
+		}
+	}
 }

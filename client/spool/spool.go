@@ -397,6 +397,10 @@ func (s *Spool) askForGrant(ctx context.Context, extras client.Extras) (*license
 		return in.checkIn(ctx, s.options.Use, extras)
 	}
 	refusals, err := s.with(ctx, checkIn)
+	for try := 0; try < crowdedMax && errors.Is(err, client.ErrCrowded); try++ {
+		s.tell(refusals)
+		refusals, err = s.with(ctx, checkIn)
+	}
 	if client.CodeOf(err) == protocol.Clone && s.options.Copied == CopyIsNew && s.drawn {
 		if err = s.startOver(ctx, uuid); err == nil {
 			var more []error
@@ -509,9 +513,9 @@ func (s *Spool) sendToHost(ctx context.Context) error {
 	return errors.Join(append(told, err)...)
 }
 
-// crowdedMax is how often Send tries again after others took its stream's place. That happens when many
+// crowdedMax is how often Send or a check-in tries again after others took its stream's place. That happens when many
 // processes end together: in a hurry, they send without waiting for their turn.
-const crowdedMax = 3
+const crowdedMax = 8
 
 func (s *Spool) sendInTurn(ctx context.Context, crowded bool) (refusals []error, err error) {
 	defer s.waitForTurn(ctx, crowded).Close()
