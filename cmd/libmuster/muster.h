@@ -32,6 +32,8 @@
  * Signals.   The library takes none from you: your handlers run on your threads, whether you
  *            install them before or after it is loaded. Your threads run no Go code, so a
  *            runtime that stops threads by signals (Mono, Unity) can stop them anywhere.
+ *            The exceptions are SIGCHLD, SIGPROF and SIGURG, which Go never blocks. Their
+ *            handlers may run on a thread of the library: install them with SA_ONSTACK.
  * Unloading. dlclose() does nothing: the library stays until the process ends.
  * Exit.      A process may end without muster_close, also by a signal. Nothing is lost.
  */

@@ -196,6 +196,7 @@ static void provoke(void) {
   pid_t pid = fork();
   if (!pid) _exit(0);
   while (waitpid(pid, &status, 0) < 0) {}
+  for (int i = 0; i < 60000 && !taken[SIGCHLD]; i++) usleep(1000); /* another thread may run the handler */
   CHECK(taken[SIGCHLD] == 1);
 }
 
