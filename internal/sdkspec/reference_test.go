@@ -90,9 +90,20 @@ var adderCalls = map[string][]declarations{
 	"TypeScript": {{tsFiles + "adder.ts", `^export class Adder .*?^}`, tsMethod, "constructor takeSums"}},
 }
 
+var grantFields = map[string][]declarations{
+	"C":          {{cHeader, `^typedef struct muster_grant .*?^}`, `^  \w+ (\w+)`, "struct_size reserved"}},
+	"C++":        {{cppHeader, `^struct Grant .*?^}`, `(?:^  [\w:]+(?:<[^>]*>)?|\},) (\w+(?:, \w+)*)`, ""}},
+	"C#":         {{csFiles + "Knowledge.cs", `class Grant$.*?^    }`, csMember, ""}},
+	"Go":         {{"license/grant.go", `^type Grant struct.*?^}`, goField, "Client Revision Item BootClock Machine"}},
+	"Java":       {{javaFiles + "Grant.java", "", `^  public final .* (\w+);`, ""}},
+	"Python":     {{pyFiles + "_client.py", `^class Grant:.*?^@`, `^    (\w+):`, ""}},
+	"TypeScript": {{tsFiles + "grant.ts", `^export interface Grant .*?^}`, `^  (\w+):`, "machine"}},
+}
+
 func TestReferenceHasTheNamesOfEachSDK(t *testing.T) {
 	for heading, languages := range map[string]map[string][]declarations{
 		"Names of the options": options, "Calls": calls, "Calls of an adder": adderCalls,
+		"Fields of a grant": grantFields,
 	} {
 		for language, places := range languages {
 			t.Run(heading+"/"+language, func(t *testing.T) {
