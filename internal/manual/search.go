@@ -28,9 +28,11 @@ const joiners = "-_"
 // wordsOf are the words of a text that is searched. A name is found as a whole, and by each of its parts.
 func wordsOf(text string) words { return sorted(append(split(text, joiners), split(text, "")...)) }
 
+func spelling(text string) string { return sameThing.Replace(strings.ToLower(text) + " ") }
+
 // split cuts a text at everything but letters, digits and the characters of within.
 func split(text, within string) (list []string) {
-	for word := range strings.FieldsFuncSeq(sameThing.Replace(strings.ToLower(text)+" "), func(r rune) bool {
+	for word := range strings.FieldsFuncSeq(spelling(text), func(r rune) bool {
 		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune(within, r)
 	}) {
 		if word = strings.Trim(word, within); word != "" {

@@ -74,7 +74,7 @@ func (m *Manual) pageCalled(name string) *Page {
 		return p
 	}
 	for _, p := range m.pages {
-		if rankOf(p.Path) != rankList && strings.EqualFold(path.Base(p.Path), name) {
+		if rankOf(p.Path) != rankList && spelling(path.Base(p.Path)) == spelling(name) {
 			return p
 		}
 	}

@@ -39,6 +39,7 @@ func TestHelpAnswers(t *testing.T) {
 		"listen":                    {"listen", "address for devices"},
 		"busy":                      {"busy", "overloaded", "(Errors of the server)"},
 		"license refused":           {"THE LICENSE FILE IS REFUSED", "ask your vendor"},
+		"renew":                     {"A LICENSE EXPIRES"},
 		"renewal":                   {"A LICENSE EXPIRES", "muster import"},
 		"license expired":           {"A LICENSE EXPIRES"},
 		"cannot connect":            {"THE APPLICATION CAN'T REACH THE SERVER"},
