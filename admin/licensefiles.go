@@ -32,7 +32,7 @@ func (a *licenseFileAPI) routes() []route {
 			Handler: rest.Gives(a.showLicenseFile), Summary: "Show an imported license file"},
 		{Method: "PATCH", Path: "/api/v1/license-files/{licenseId}", Needs: access.ScopeWrite,
 			Handler: rest.JSON(a.archiveLicenseFile),
-			Summary: "Archive a license file that serves nobody any more, or take it out again"},
+			Summary: "Archive a license file that is no longer in use, or take it out again"},
 		{Method: "GET", Path: "/api/v1/license-files/{licenseId}/text", Needs: access.ScopeRead,
 			Handler: rest.Plain(a.showLicenseText, plainText),
 			Summary: "Show the text of a license file as it was signed"},

@@ -56,7 +56,7 @@ var (
 	itemParam     = rest.Param("item", "Only this item, as LicenseId/ItemId or by its name.")
 	itemsParam    = rest.Param("item", "Only this item, as LicenseId/ItemId or by its name. It may be repeated.")
 	archivedParam = rest.Param("archived", "With true, the archive is listed instead.")
-	vendorParam   = rest.Param("vendor", "The name of the vendor who gets it; required if the server has several.")
+	vendorParam   = rest.Param("vendor", "The name of the receiving vendor; required if the server has several.")
 	keyParam      = rest.Param("key", "The text of the vendor's key file, for a license file that lacks its key.")
 	listLimit     = rest.Limit(0, listPageMax)
 

@@ -33,7 +33,7 @@ func (a *projectAPI) routes() []route {
 		{Method: "GET", Path: "/api/v1/projects/{id}", Needs: access.ScopeRead, Handler: rest.Gives(a.showProject),
 			Summary: "Show a project"},
 		{Method: "PATCH", Path: "/api/v1/projects/{id}", Needs: access.ScopeWrite, Handler: rest.JSON(a.editProject),
-			Summary: "Edit a project; what is missing stays as it is", Bulk: allowLimit},
+			Summary: "Edit a project; missing fields keep their values", Bulk: allowLimit},
 		{Method: "DELETE", Path: "/api/v1/projects/{id}", Needs: access.ScopeWrite, Handler: rest.Does(a.deleteProject),
 			Summary: "Delete a project that no device has used"},
 	}

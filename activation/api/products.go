@@ -68,7 +68,7 @@ func (s *Server) templateRoutes() []route {
 		{Method: "PUT", Path: "/api/v1/templates/{name}", Needs: access.Issuer, Handler: change(setTemplate),
 			Summary: "Make or change a template"},
 		{Method: "DELETE", Path: "/api/v1/templates/{name}", Needs: access.Issuer, Handler: changeOnly(removeTemplate),
-			Summary: "Remove a template; what was made of it goes on"},
+			Summary: "Remove a template, and keep its entitlements"},
 	}
 }
 

@@ -18,7 +18,7 @@ type Facts struct {
 	Order string `json:"order"` // number of the order or the subscription in your shop
 	// Identifies the line within the order, and stays when its article changes; default: the article identifies it.
 	Line     string   `json:"line,omitempty"`
-	Customer Customer `json:"customer,omitzero"`  // the buyer, who is found or created; only a new sale needs it
+	Customer Customer `json:"customer,omitzero"`  // a known or new buyer; only a new sale needs it
 	Template string   `json:"template"`           // the name of the present article
 	Articles int      `json:"articles,omitempty"` // how many of the article; default: 1
 	// The last paid day, as YYYY-MM-DD, or a moment in it (RFC 3339). For a perpetual article, it is the last day of

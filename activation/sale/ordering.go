@@ -16,7 +16,7 @@ import (
 
 // Order makes an entitlement: of a template, of items, or of a template with changes.
 type Order struct {
-	// The buyer, who is found by the organization, or else by name and mail address. An unknown one is created.
+	// The buyer is found by the organization, or else by name and mail address. An unknown one is created.
 	Customer Customer `json:"customer"`
 	Template string   `json:"template,omitempty"` // the name of the article; without one, give items
 	Articles int      `json:"articles,omitempty"` // how many of the article; each of its quotas counts so many times

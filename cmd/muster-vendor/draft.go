@@ -40,7 +40,7 @@ var itemFlags = []fieldFlag{
 	{"offline-for", "OfflineFor", "how long a grant lasts offline (default: 7d; for device charge ways their active time); " +
 		"not for floating and server items, see --borrow"},
 	{"tolerance", "Tolerance", "percent above the quota (default: the charge way's); not for concurrent and domain items"},
-	{"from-first-use", "FromFirstUse", "has no effect: every use starts the active time anew"},
+	{"from-first-use", "FromFirstUse", "has no effect: every use restarts the active time"},
 	{"depends-on", "DependsOn", "item that must be in the same project and in force, ItemId or LicenseId/ItemId"},
 	{"networks", "Networks", "client networks that the item serves (default: all)"},
 	{"domains", "Domains", "licensed domains, for charge way domain"},

@@ -56,7 +56,7 @@ func idleTerms(it license.Item, namesOffline bool) (doubts []string) {
 		{"Tolerance", it.Tolerance > 0 && way.BySlot(), "OveruseBudget allows use above its quota"},
 		{"Tolerance", it.Tolerance > 0 && way == license.Domain, "it is unlimited"},
 		{"Grace", it.Perpetual() && it.Grace != 0 && it.Grace != usual.Grace, "it never expires"},
-		{"FromFirstUse", it.FromFirstUse, "every check-in and every report starts the active time anew"},
+		{"FromFirstUse", it.FromFirstUse, "every check-in and every report restarts the active time"},
 	} {
 		if term.idle {
 			doubts = append(doubts, fmt.Sprintf("names %s, which has no effect: %s", term.field, term.reason))
