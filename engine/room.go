@@ -135,14 +135,13 @@ func (c *Core) room(p *catalog.Project, item *catalog.Item, instances uint32, ow
 			return roomNone, why
 		}
 	}
-	own = renewable(own)
 	if own != nil && item.TakesSeats() {
-		if asked <= uint64(own.weight()) && !c.isSurplus(own) {
+		if asked <= uint64(own.weight()) && renewable(own) != nil && !c.isSurplus(own) {
 			return roomFree, shortage{}
 		}
 		p = c.catalog.ProjectAt(uint32(own.project)) // in which the seat stays [CLI-9]
 	}
-	switch s := c.stock(item, p, own); {
+	switch s := c.stock(item, p, renewable(own)); {
 	case !s.Has(asked):
 		return roomNone, c.shortageOf(item, s, asked)
 	case bySlot || s.Within(item.Quota).Has(asked):

@@ -455,11 +455,8 @@ func (m *naive) check(i *naiveItem, product string, way license.ChargeWay) (stag
 // room says whether one more fits: "own", "free", "tolerated" or "".
 func (m *naive) room(i *naiveItem, client int, p *naiveProject, n uint64) (string, protocol.Code) {
 	own := m.seatOf(client, i.name)
-	if own == nil || !own.dismissed {
-		return m.roomWith(i, own, p, n)
-	}
-	room, code := m.roomWith(i, nil, p, n)
-	if room != "" {
+	room, code := m.roomWith(i, own, p, n)
+	if room != "" && own != nil {
 		room = "own"
 	}
 	return room, code
@@ -472,8 +469,10 @@ func (m *naive) roomWith(i *naiveItem, own *naiveSeat, p *naiveProject, n uint64
 		return m.roomBySlot(i, p, own, n)
 	case m.renews(i, own):
 		return "own", protocol.OK
-	case own != nil:
+	case own != nil && !own.dismissed:
 		return "", protocol.LimitExceeded
+	case own != nil:
+		return m.roomWith(i, nil, m.projects[own.project], n)
 	}
 	if capped && m.used(i, p.id) >= most {
 		return "", protocol.LimitExceeded
@@ -504,7 +503,7 @@ func (m *naive) roomBySlot(i *naiveItem, p *naiveProject, own *naiveSeat, n uint
 		most, capped = p.most[i.name]
 	}
 	all, here := m.held(i, ""), m.held(i, p.id)
-	if own != nil {
+	if own != nil && !own.dismissed {
 		all -= own.n
 		if own.project == p.id {
 			here -= own.n
