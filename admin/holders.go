@@ -88,6 +88,7 @@ const unusedDaysMax = 10_000
 type holders struct {
 	held, surplus int
 	byUse         bool         // see [SeatHolders]
+	overQuota     bool         // so the surplus can be freed besides FreeCap
 	unused        []int        // seats that were not used for so many days as were asked for
 	counted       []int        // of these, the seats that can only be freed within FreeCap
 	longest       []SeatHolder // the seats that are unused the longest, in that order
@@ -135,12 +136,14 @@ func (h *holders) add(e *engine.Holder, item *catalog.Item, days []int, now int6
 	default:
 		s.unusedSince = e.LastSeen
 	}
+	overQuota := s.Freeing == engine.FreeingUncounted && !e.GrantOver && item.ChargeWay.Period() > 0
+	h.overQuota = h.overQuota || overQuota
 	for i := range days {
 		if !s.unusedFor(days[i], now) {
 			continue
 		}
 		h.unused[i]++
-		if s.Freeing == engine.FreeingCounted || s.Freeing == engine.FreeingRefused {
+		if s.Freeing == engine.FreeingCounted || s.Freeing == engine.FreeingRefused || overQuota {
 			h.counted[i]++
 		}
 	}
@@ -151,8 +154,9 @@ func (h *holders) add(e *engine.Holder, item *catalog.Item, days []int, now int6
 	h.longest = append(h.longest, s)
 }
 
+// unusedFor is false for a freed seat: freeing it a second time would spend FreeCap.
 func (s *SeatHolder) unusedFor(days int, now int64) bool {
-	return s.unusedSince <= now-int64(days)*calendar.DaySeconds
+	return !s.Freed && s.unusedSince <= now-int64(days)*calendar.DaySeconds
 }
 
 // sort leaves the surplus, and the seats that are unused the longest.
@@ -209,8 +213,12 @@ func (a *itemAPI) showHolders(r *http.Request) (SeatHolders, error) {
 	if err != nil {
 		return SeatHolders{}, err
 	}
+	allowed := answer.FreeLeft
+	if holders.overQuota {
+		allowed += uint64(holders.surplus)
+	}
 	for i, days := range unusedDays {
-		beyondCap := int(quota.Above(uint64(holders.counted[i]), answer.FreeLeft))
+		beyondCap := int(quota.Above(uint64(holders.counted[i]), allowed))
 		answer.Unused = append(answer.Unused, UnusedSeats{days, holders.unused[i], holders.unused[i] - beyondCap})
 	}
 	return answer, nil

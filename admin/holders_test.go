@@ -59,3 +59,20 @@ func TestUnusedSeats(t *testing.T) { // [PLAN-3] [DEV-4]
 	b.refused(localToken, "POST", item+"/free-seats", jsonBody(`{"unusedDays": 150000000000000}`), 422, "invalid")
 	b.refused(b.token("read"), "POST", item+"/free-seats", jsonBody(`{"unusedDays": 60}`), 403, "forbidden")
 }
+
+func TestFreeingUnusedSeatsTwice(t *testing.T) { // [SEAT-1]
+	b := newBed(t)
+	project := b.imported()
+	b.seated(project, 0)
+	b.Time = b.Time.Add(35 * 24 * time.Hour)
+	b.seated(project, 1)
+	share := jsonBody(`{"shares": [{"item": "1001/device-yearly", "cap": 1}]}`)
+	b.call(localToken, "PATCH", "/api/v1/projects/"+project, share, ok, nil)
+	for _, want := range []FreedSeats{{Freed: 1, Deferred: 1}, {}} {
+		var got FreedSeats
+		b.call(localToken, "POST", "/api/v1/items/1001/device-yearly/free-seats", jsonBody(`{"unusedDays": 30}`), ok, &got)
+		if got != want {
+			t.Errorf("got %+v, want %+v", got, want)
+		}
+	}
+}

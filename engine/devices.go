@@ -324,6 +324,7 @@ type Holder struct {
 	// The ends of a loan and of a device license, in unix seconds; 0: none. With one, silence says nothing.
 	Borrowed, Licensed int64
 	Surplus, Freed     bool // the seat is not renewed
+	GrantOver          bool // the seat outlasts its grant
 	Freeing            FreeingWay
 }
 
@@ -345,6 +346,7 @@ func (c *Core) Holders(item, from uint32, visit func(*Holder)) (next uint32) {
 		l := c.loans.at(at)
 		h := Holder{UUID: d.uuid, Borrowed: int64(l.borrowed), Licensed: int64(l.licensed)}
 		h.Surplus, h.Freed, h.Freeing = c.isSurplus(held), c.isFreed(held), c.freeingWay(at, early)
+		h.GrantOver = held.grantEnd() <= c.second
 		c.streams(seats.cl, func(_ uint32, d *deviceRow) bool {
 			if first := int64(d.firstSeen) * calendar.DaySeconds; h.FirstSeen == 0 || first < h.FirstSeen {
 				h.FirstSeen = first

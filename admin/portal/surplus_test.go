@@ -54,3 +54,19 @@ func TestSmallerCapNamesTheSurplus(t *testing.T) { // [SEAT-1]
 	v.done("/devices/"+deviceName(1)+"/free-seat", "item", "1001/gates").has("It is free when its grant ends")
 	v.page("/devices/" + deviceName(2)).lacks("not renewed")
 }
+
+func TestFreeableSeatsOverTheQuota(t *testing.T) { // [SEAT-1]
+	b, project := gates(t)
+	b.call("POST", "license-files", b.gateLicense(2, "4"), nil)
+	b.uses(project, license.DeviceYearly, 3, 0)
+	b.uses(project, license.DeviceYearly, 4, 0)
+	b.call("POST", "license-files", b.gateLicense(3, "3"), nil)
+	b.Time = b.Time.Add(31 * 24 * time.Hour)
+	var seats admin.SeatHolders
+	var done admin.FreedSeats
+	b.call("GET", "items/1001/gates/seats", nil, &seats)
+	b.call("POST", "items/1001/gates/free-seats", admin.UnusedSeatsToFree{UnusedDays: 30}, &done)
+	if seats.Unused[0].Freeable != 2 || done.Freed != 2 {
+		t.Errorf("%+v were offered, and %+v freed; want the surplus and one more", seats.Unused[0], done)
+	}
+}
