@@ -84,6 +84,12 @@ func (o *Options) endingsPath() string {
 func (o *Options) endings() *endings {
 	all := &endings{}
 	_ = read(o.Disk, o.endingsPath(), endingsKind, all)
+	for i := range all.List {
+		e := &all.List[i]
+		if e.Revision == protocol.EveryRevision { // 1.0.0 stores a freed seat so, which would end all later grants too
+			e.Use, e.Revoked, e.Revision, e.Freed = "", false, 0, true
+		}
+	}
 	return all
 }
 
