@@ -77,7 +77,7 @@ func (u unanswered) Unwrap() error { return u.error }
 // markUnanswered takes the error of a request, which may be nil.
 func markUnanswered(err error) error {
 	local := errors.Is(err, license.ErrGrant) || errors.Is(err, client.ErrNotKept) ||
-		errors.Is(err, client.ErrServerClock)
+		errors.Is(err, client.ErrServerClock) || errors.Is(err, client.ErrFIPSOnly)
 	if err == nil || refused(err) || local {
 		return err
 	}
