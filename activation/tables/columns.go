@@ -212,7 +212,7 @@ func (answer *Imported) UnusedColumns() (titles []string) {
 var (
 	CustomerColumns    = []string{"organization", "name", "contacts", "note"}
 	EntitlementColumns = []string{"organization", "template", "quota", "first day", "last day", "order", "license", "note"}
-	// ResultColumns of exported entitlements are not read when the table comes back.
+	// ResultColumns of exported entitlements set nothing when the table comes back.
 	ResultColumns = []string{"state", "servers", "revision"}
 )
 

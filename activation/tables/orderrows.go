@@ -75,7 +75,7 @@ func (p *Plan) paidRow(row *input.Row, given *sale.Customer) (ImportedRow, error
 		shown.Detail = note
 		return shown, nil
 	}
-	if err := cmp.Or(p.checkQuantity(row, in, &e), err, buyer.CheckIs(given)); err != nil {
+	if err := cmp.Or(p.checkExportedState(row), p.checkQuantity(row, in, &e), err, buyer.CheckIs(given)); err != nil {
 		return shown, err
 	}
 	if err := p.planMails(&shown, &e, given.Contacts, buyer); err != nil {

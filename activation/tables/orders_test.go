@@ -145,3 +145,9 @@ func TestTableThatWasReadOtherwise(t *testing.T) {
 	d.imports(&Orders, table, "")
 	d.want(allSales, "A 2 2030-06-10, 3 2030-06-10")
 }
+
+func TestExportOfRefundedLicenseSellsNothing(t *testing.T) {
+	d, table := newDesk(t), "organization,customer,template,quota,state\n7,Li,pack,2,"
+	d.refuses(&Orders, table+"revoked", "", "would become active")
+	d.imports(&Orders, table+"active", "")
+}

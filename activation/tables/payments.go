@@ -120,6 +120,18 @@ func (p *Plan) unpaidRow(row *input.Row, status payment, shown ImportedRow) (Imp
 	return shown, nil
 }
 
+// checkExportedState refuses to sell a row of muster's own export whose license was stopped, as after a refund.
+func (p *Plan) checkExportedState(row *input.Row) error {
+	for i, c := range p.table.Columns {
+		state := sale.State(row.At(i))
+		if c.Title == "state" && (state == sale.Revoked || state == sale.Suspended) {
+			return web.Invalid("rows", "the license has the state %s, and would become active; "+
+				"remove the row, or replace its state with active", state)
+		}
+	}
+	return nil
+}
+
 // activeLicense is one that a row may stand for, "" for none. A row without an article stands for its whole order.
 func (p *Plan) activeLicense(row *input.Row) (string, error) {
 	f, err := p.salesOfRow(row)
