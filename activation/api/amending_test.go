@@ -156,3 +156,16 @@ func TestImportLogsCause(t *testing.T) {
 		t.Errorf("the log says %q", &b.log)
 	}
 }
+
+func TestRenewalNamesSubscriptionThatItLeavesOut(t *testing.T) {
+	b := newBed(t)
+	product := b.sold("200001", "").Items[0]["Product"]
+	b.call("PUT", "templates/monthly", `{"model": "subscription", "months": 1, "hosted": true, "recurring": true,
+		"items": [{"ItemId": "app", "Product": "`+product+`", "Quota": 1}]}`, 200, nil)
+	b.sold("200002", `, "template": "monthly"`)
+	var done Renewed
+	b.call("POST", "renewals", `{"until": "2099-12-31", "months": 1, "organization": "200002"}`, 200, &done)
+	if len(done.Entitlements) != 0 || len(done.LeftOut) != 1 || done.LeftOut[0].Why != "its payments renew it" {
+		t.Errorf("%+v", done)
+	}
+}

@@ -100,7 +100,7 @@ func (t MailText) view() MailText {
 }
 
 func (s *Server) mailTextRoutes() []route {
-	kind := rest.Query{rest.Param("for", "The kind of license: hosted, servers or devices. "+
+	kind := rest.Query{rest.Param("for", "The kind of license: hosted, trials, servers or devices. "+
 		"By default, a change is for servers and devices, and the answer shows the text for servers.")}
 	return []route{
 		{Method: "GET", Path: "/api/v1/mail-texts", Needs: access.Auditor, Handler: view(listMailTexts), Query: kind,

@@ -199,8 +199,11 @@ func (in *Renewal) choose(f *store.Filter) {
 	}
 }
 
+func (in *Renewal) isNarrowed() bool { return in.Organization+in.Template != "" || in.Licenses != nil }
+
 // leftOut are entitlements that end until then and are not renewed, with the reason: trials,
-// suspended ones, drafts, those that ended in the last year, and those without an end.
+// suspended ones, drafts, those that ended in the last year, and those without an end. Recurring ones would fill the
+// list, so only a narrowed renewal names them.
 func (in *Renewal) leftOut(x *apiRequest, tx *store.Tx) ([]NotRenewed, error) {
 	until, err := sale.ParseDay("until", in.Until, true)
 	if err != nil {
@@ -209,7 +212,8 @@ func (in *Renewal) leftOut(x *apiRequest, tx *store.Tx) ([]NotRenewed, error) {
 	var f store.Filter
 	in.choose(&f)
 	f.And("expires BETWEEN ? AND ? AND state IN ('draft', 'active', 'suspended', 'ended')", x.unix()-365*day, until)
-	f.And("(state != 'active' OR expires < ? OR expires = ? OR coalesce(doc ->> '$.trial', '') != '')", x.unix()-expiringSeconds, int64(sale.NoEnd))
+	f.And("(state != 'active' OR expires < ? OR expires = ? OR coalesce(doc ->> '$.trial', '') != '' OR "+
+		"? AND NOT "+sale.NotRecurring+")", x.unix()-expiringSeconds, int64(sale.NoEnd), in.isNarrowed())
 	rows, err := sale.Records.All(tx, f.String()+" ORDER BY expires, id LIMIT ?", append(f.Args, renewalsMax)...)
 	list := []NotRenewed{}
 	for i := range rows {
@@ -221,6 +225,8 @@ func (in *Renewal) leftOut(x *apiRequest, tx *store.Tx) ([]NotRenewed, error) {
 		switch {
 		case e.State == Active && rows[i].V.Expires == sale.NoEnd:
 			left.Why = "it has no end"
+		case e.State == Active && e.Recurring:
+			left.Why = "its payments renew it"
 		case e.State == Ended || e.State == Active && e.Trial == "":
 			left.Why = "it has ended"
 		case e.Trial != "":

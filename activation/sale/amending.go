@@ -127,7 +127,7 @@ func (e *Record) changeTerms(tx *store.Tx, before *Entitlement, a *licenseEdit, 
 	}
 	goesOn := e.Expires > end || e.resumes(a) || before.Canceled && !e.Canceled
 	if e.GraceEnd > at && goesOn && e.State == Ended && before.State == Ended {
-		e.State = Active
+		e.State, e.Stopped = Active, false
 	}
 	return e.checkDelivers(before, a, at)
 }

@@ -91,7 +91,11 @@ func (e *Record) changeArticle(tx *store.Tx, a *Amendment, lastDay string, at in
 	if err != nil {
 		return err
 	}
-	return e.become(next, at)
+	addOns, err := e.addOns(tx)
+	if err != nil {
+		return err
+	}
+	return e.become(next, addOns, at)
 }
 
 // adviseTrial adds to the refusal of a longer trial how it becomes a full license.
@@ -135,10 +139,10 @@ func (e *Record) asArticle(tx *store.Tx, t *Template, a *Amendment, lastDay stri
 	}
 	order.Terms["Start"] = license.FormatTime(SpanOf(e.Items).start)
 	switch {
-	case t.Trial == (e.Trial != "") && (t.Model == issue.Perpetual) == (e.Expires == NoEnd):
-		order.Terms["Expiry"] = license.FormatTime(e.Expires)
+	case t.Trial == (e.Trial != "") && (t.Model == issue.Perpetual) == (paidEnd(e.Items) == NoEnd):
+		order.Terms["Expiry"] = license.FormatTime(paidEnd(e.Items))
 		if t.UpdatesMonths > 0 {
-			order.Terms["UpdatesUntil"] = e.Items[0]["UpdatesUntil"]
+			order.Terms["UpdatesUntil"] = mainItem(e.Items)["UpdatesUntil"]
 		}
 	case t.Model == issue.Perpetual:
 	case a.addsTime(): // in place of the article's time
@@ -183,11 +187,11 @@ func (e *Record) hasOwnQuota(tx *store.Tx) (bool, error) {
 	return !slices.EqualFunc(usual, e.Items, func(a, b signer.Terms) bool { return quotaOf(a) == quotaOf(b) }), err
 }
 
-// become takes the terms of another article over. Code, servers and host stay.
-func (e *Record) become(next *Record, at int64) error {
+// become takes the terms of another article over. Code, servers, host and add-ons stay.
+func (e *Record) become(next *Record, addOns []signer.Terms, at int64) error {
 	former := slices.Concat(e.Items, e.Retired)
-	e.continueItems(former, next.Items)
-	e.Retired = slices.DeleteFunc(former, func(item signer.Terms) bool { return hasItem(next.Items, item["ItemId"]) })
+	e.continueItems(former, addOns, next.Items)
+	e.Retired = without(former, slices.Concat(next.Items, addOns))
 	ends := slices.ContainsFunc(e.Items, func(item signer.Terms) bool { return hasItem(e.Retired, item["ItemId"]) })
 	if ends && e.Devices && e.Revision > 0 && e.Trial == "" {
 		return web.Conflict("license %s has device licenses, which article %s would not count; sell a new license",
@@ -197,15 +201,16 @@ func (e *Record) become(next *Record, at int64) error {
 	e.Items, e.Alias, e.Trial, e.Replaced, e.leftOut = next.Items, next.Alias, next.Trial, nil, next.leftOut
 	e.ServersMax, e.MovesMax = max(e.ServersMax, next.ServersMax), max(e.MovesMax, next.MovesMax)
 	e.SupportEnd = cmp.Or(e.SupportEnd, next.SupportEnd)
+	e.keepAddOns(addOns)
 	return e.settle(at)
 }
 
 // continueItems gives new items the ids of the former ones that they continue, so that seats and counts stay. The uses
 // of a trial do not count against the purchase.
-func (e *Record) continueItems(former, items []signer.Terms) {
-	continued := former
+func (e *Record) continueItems(former, addOns, items []signer.Terms) {
+	continued := without(former, addOns)
 	if e.Trial != "" {
-		continued = slices.DeleteFunc(slices.Clone(former), isMetered)
+		continued = slices.DeleteFunc(continued, isMetered)
 	}
 	ids := map[string]string{}
 	for i, id := range successions(continued, items) {
@@ -242,6 +247,10 @@ func successions(former, items []signer.Terms) []string {
 
 func hasItem(items []signer.Terms, id string) bool {
 	return slices.ContainsFunc(items, func(item signer.Terms) bool { return item["ItemId"] == id })
+}
+
+func without(items, others []signer.Terms) []signer.Terms {
+	return slices.DeleteFunc(slices.Clone(items), func(item signer.Terms) bool { return hasItem(others, item["ItemId"]) })
 }
 
 // withRetired adds the items of former articles to a license file: a revision revokes items, and never removes them.

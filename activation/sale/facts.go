@@ -18,7 +18,7 @@ type Facts struct {
 	Order string `json:"order"` // number of the order or the subscription in your shop
 	// Identifies the line within the order, and stays when its article changes; default: the article identifies it.
 	Line     string   `json:"line,omitempty"`
-	Customer Customer `json:"customer,omitzero"`  // a known or new buyer; only a new sale needs it
+	Customer Customer `json:"customer,omitzero"`  // the buyer; always send it, since any call may arrive first
 	Template string   `json:"template"`           // the name of the present article
 	Articles int      `json:"articles,omitempty"` // how many of the article; default: 1
 	// The last paid day, as YYYY-MM-DD, or a moment in it (RFC 3339). For a perpetual article, it is the last day of
@@ -165,6 +165,10 @@ func (e *Record) follow(tx *store.Tx, f *keptFacts, at int64) error {
 		return web.Conflict("your staff have made license %s %s, so its buyer would get nothing; make it active, "+
 			"and send the facts again", e.License, e.State)
 	}
+	if e.Stopped && f.State == Paid {
+		return web.Conflict("your staff had suspended license %s, and it has ended since; renew it by hand, "+
+			"and send the facts again", e.License)
+	}
 	e.Facts, e.Stated = f, !stopped || f.State != Canceled
 	if f.State == Refunded {
 		return e.refund(tx, f, at)
@@ -201,7 +205,7 @@ func (e *Record) refund(tx *store.Tx, f *keptFacts, at int64) error {
 func (e *Record) stoppedByStaff() bool {
 	refunded := e.Facts != nil && e.Facts.State == Refunded
 	endedEarly := e.State == Ended && e.Replaced != nil
-	return e.State == Draft || e.State == Suspended || e.State == Revoked && !refunded || endedEarly
+	return e.Stopped || e.State == Draft || e.State == Suspended || e.State == Revoked && !refunded || endedEarly
 }
 
 func (e *Record) followTerms(tx *store.Tx, f *keptFacts, at int64) error {
@@ -227,31 +231,22 @@ func (e *Record) followTerms(tx *store.Tx, f *keptFacts, at int64) error {
 // payUntil sets the last day, or that of the updates.
 func (e *Record) payUntil(tx *store.Tx, f *keptFacts, at int64) error {
 	paid := Amendment{LastDay: f.PaidDay, Items: e.ownEnds()}
+	item, endless := mainItem(e.Items), paidEnd(e.Items) == NoEnd
 	switch {
 	case f.PaidDay == "" && e.Recurring && f.State != Refunded:
 		return web.Invalid("paidUntil", "article %s is recurring; say until which day it is paid", e.Template)
-	case f.PaidDay == "" && f.State == Canceled && e.Expires != NoEnd:
+	case f.PaidDay == "" && f.State == Canceled && !endless:
 		return web.Invalid("paidUntil", "a canceled sale ends with its paid day; say until which day it is paid")
 	case f.PaidDay == "":
 		return nil
-	case e.Expires == NoEnd && e.Items[0]["UpdatesUntil"] == "":
+	case endless && item["UpdatesUntil"] == "":
 		return web.Invalid("paidUntil", "article %s has no end, and includes all updates; leave paidUntil out", e.Template)
-	case e.Expires == NoEnd:
+	case endless:
 		paid = Amendment{Terms: signer.Terms{"UpdatesUntil": f.PaidDay}}
-	case e.Items[0]["Start"] > f.PaidDay:
+	case item["Start"] > f.PaidDay:
 		paid.Terms = signer.Terms{"Start": f.PaidDay}
 	}
 	return e.revise(tx, &licenseEdit{Amendment: paid}, at)
-}
-
-// ownEnds keeps the last day of each item that ends apart from the first one, such as a module on trial.
-func (e *Record) ownEnds() (kept []signer.Terms) {
-	for _, item := range e.Items {
-		if item["Expiry"] != e.Items[0]["Expiry"] {
-			kept = append(kept, signer.Terms{"ItemId": item["ItemId"], "Expiry": item["Expiry"]})
-		}
-	}
-	return kept
 }
 
 func (e *Record) revoke(tx *store.Tx, at int64) error {

@@ -152,7 +152,7 @@ func (o *Office) LacksChange(tx *store.Tx, e *Record) {
 	tx.Done = append(tx.Done, o.WakeHosts)
 }
 
-// DeliverChange is lacksChange for a sale or a change of it. The signature is taken from the signer's stock now.
+// DeliverChange is LacksChange for a sale or a change of it. The signature is taken from the signer's stock now.
 // Else the changes that have waited for a host or for the key would stop the signer when they are signed at once.
 func (o *Office) DeliverChange(tx *store.Tx, e *Record) error {
 	o.LacksChange(tx, e)
@@ -167,7 +167,7 @@ func (o *Office) DeliverChange(tx *store.Tx, e *Record) error {
 	return o.TellIfStopped(tx, e.BuyerStock())
 }
 
-// DeliverAgain is lacksChange for a file with the same terms. It needs a signature from the stock only if a change that
+// DeliverAgain is LacksChange for a file with the same terms. It needs a signature from the stock only if a change that
 // waits already needs one.
 func (o *Office) DeliverAgain(tx *store.Tx, e *Record) {
 	h := e.Hosting

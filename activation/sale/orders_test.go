@@ -147,3 +147,21 @@ func TestUnclearFacts(t *testing.T) {
 		refuse(s, s.TakeFacts, facts(1, "12-01", `"template": "basic", "state": "paid", "paidUntil": "2027-01-31", `+change), words)
 	}
 }
+
+func TestOnlyStaffLiftTheirStop(t *testing.T) {
+	s := newShop(t)
+	const paid = `"template": "basic", "state": "paid", "paidUntil": "2027-06-01"`
+	e := s.pay("12-01", "basic", "2027-01-01")
+	s.setState(e, "revoked")
+	do(s, s.TakeFacts, facts(1, "12-02", `"template": "basic", "state": "refunded"`))
+	refuse(s, s.TakeFacts, facts(1, "12-03", paid), "make it active")
+	s.setState(e, "active")
+	s.want("once it is active", s.pay("12-04", "basic", "2027-01-02").State, Active)
+
+	s.setState(e, "suspended")
+	s.pass(30)
+	refuse(s, s.TakeFacts, facts(1, "12-05", paid), "renew it")
+	s.amend(e, `"days": 1`)
+	s.pass(30)
+	s.want("after a renewal and another end", s.pay("12-06", "basic", "2027-06-01").State, Active)
+}

@@ -69,6 +69,8 @@ type Record struct {
 	lost           *Receipt        // of this order, see lostSale
 	// Row is the digest of the row from which an import sold this; "" if it is not known.
 	Row string `json:"row,omitempty"`
+	// Stopped says that the staff have suspended or revoked it. Unlike the state, that outlasts a refund and its end.
+	Stopped bool `json:"stopped,omitempty"`
 	// Erased says that its buyer was erased, so its host keeps no names of devices [SALE-7].
 	Erased bool `json:"erased,omitempty"`
 	// Replaced are the terms that the end or the revocation of the license has changed, by ItemId.

@@ -115,7 +115,7 @@ func (t *Template) checkRecurring() error {
 // followRecurring makes a license recurring at its next payment, once its article is.
 func (e *Record) followRecurring(tx *store.Tx) error {
 	article, _, err := Templates.One(tx, "name = ?", e.Template)
-	e.Recurring = e.Recurring || article.V.Recurring && e.Trial == "" && e.Expires != NoEnd
+	e.Recurring = e.Recurring || article.V.Recurring && e.Trial == "" && paidEnd(e.Items) != NoEnd
 	return err
 }
 
@@ -129,7 +129,7 @@ func (e *Record) keepPaying(tx *store.Tx, before *Entitlement, a *licenseEdit, a
 	}
 	switch {
 	case a.Canceled == nil:
-		return e.setCanceled(e.Canceled && LastDay(e.Expires) <= before.LastDay, at)
+		return e.setCanceled(e.Canceled && paidEnd(e.Items) <= paidEnd(before.Items), at)
 	case !e.Recurring:
 		return web.Invalid("canceled", "license %s is not recurring, and ends by itself; leave canceled out", e.License)
 	}

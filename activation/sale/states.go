@@ -109,7 +109,7 @@ func (cl Clerk) SetState(tx *store.Tx, id string, in NewState) (*Amended, error)
 	case in.State == Ended && was != Draft && row.V.Expires > cl.Unix():
 		a.LastDay, a.transition = LastDay(cl.Unix()+1), ending
 	}
-	row.V.State = in.State
+	row.V.State, row.V.Stopped = in.State, in.State == Suspended || in.State == Revoked
 	return cl.edit(tx, &row, before, &a)
 }
 
