@@ -76,19 +76,22 @@ func (m *naive) anySurplus() bool {
 }
 
 // markSurplus is the beginning of a batch [SEAT-1].
-func (m *naive) markSurplus(contacts map[[16]byte]naiveContact) {
+func (m *naive) markSurplus(contacts map[[16]byte]naiveContact) (changed bool) {
 	for _, i := range m.items {
 		stay := map[string]uint64{}
 		for _, client := range m.holdersByClaim(i, contacts) {
 			s := m.seatOf(client, i.name)
 			stay[s.project] += s.n
+			was := s.surplus
 			s.surplus = m.overdrawn(i, s.project, func(id string) uint64 { return stay[id] })
+			changed = changed || s.surplus != was
 			if s.surplus {
 				stay[s.project] -= s.n
 				m.endWithGrant(client, i, s)
 			}
 		}
 	}
+	return changed
 }
 
 func (m *naive) holdersByClaim(i *naiveItem, contacts map[[16]byte]naiveContact) (clients []int) {

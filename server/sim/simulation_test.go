@@ -276,12 +276,25 @@ func (s *simulation) recover() {
 // compareRecovered compares at the time of the last entry: an empty batch takes
 // out what has ended by then.
 func (s *simulation) compareRecovered(c *engine.Core) {
+	if s.rankingIsDue(c) { // its effects belong into the journal, so the next cycle makes them
+		return
+	}
 	c.Begin(c.UnixNano(), nil)
 	if len(c.Close()) > 0 {
 		s.fail("time that does not pass has effects")
 	}
 	c.Publish()
 	s.compare(c)
+}
+
+// rankingIsDue says whether the last entry has changed which seats are surplus. Only the next batch marks them.
+func (s *simulation) rankingIsDue(c *engine.Core) bool {
+	if !s.naive.anySurplus() {
+		return false
+	}
+	defer s.remodel()
+	s.naive.at(c.Unix())
+	return s.naive.markSurplus(contactsOf(c))
 }
 
 // simJournal lets the checkpoint's writer go on while an entry is on its way, as
