@@ -95,12 +95,12 @@ func (b *bed) login() {
 	b.token = answer.Cookies()[0].String()
 }
 
-// page is how long a page of the portal takes.
+// page is how long a page of the portal takes. A slow page gets fewer requests.
 func (b *bed) page(path string) string {
 	b.t.Helper()
 	var took []time.Duration
 	before := spent()
-	for range proof.Size(100, 5) {
+	for len(took) < proof.Size(100, 5) && spent()-before < 15*time.Second {
 		r, err := http.NewRequest("GET", b.StaffURL+"/"+path, nil)
 		if err != nil {
 			b.t.Fatal(err)

@@ -69,7 +69,9 @@ func showSummary(x *apiRequest, tx *store.Tx) (answer Summary, err error) {
 		args  []any
 	}{
 		{&answer.Expiring, "SELECT count(*) FROM entitlements WHERE " + expiringBetween, []any{now, now + expiringSeconds}},
-		{&answer.Unused, "SELECT count(*) FROM " + unusedEntitlements, nil},
+		// The unactivated ones have their tally, and may be too many to count for each page.
+		{&answer.Unused, "SELECT ? + count(*) FROM " + unusedEntitlements + " AND host IS NOT NULL AND revision > 0",
+			[]any{answer.Unactivated}},
 		{&answer.Undelivered, "SELECT count(*) FROM deliveries WHERE state = 'failed' AND doc ->> '$.last' > ?", []any{now - 7*day}},
 	} {
 		if *c.to, _, err = store.Value[int](tx, c.query, c.args...); err != nil {
