@@ -220,6 +220,7 @@ func (w *wine) testInstaller(t *testing.T) {
 // testRooms runs the tests of rooms that are different on Windows.
 func (w *wine) testRooms(t *testing.T) {
 	cmd := exec.CommandContext(context.Background(), "go", "test", "-short", "-exec", "wine",
+		"-skip", "^TestPriorityLastsUntilTheAnswers$", // Go can't open a UDP socket in Wine
 		"muster/internal/machine", "muster/internal/private", "muster/engine/front")
 	cmd.Env = append(os.Environ(), "GOOS=windows", "CGO_ENABLED=0")
 	out, err := cmd.CombinedOutput()
