@@ -156,7 +156,8 @@ func TestSummary(t *testing.T) {
 	b.callAs(b.customers, e.Code, "POST", "licenses/"+e.License+"/activation", `{"servers": "`+one+`"}`, 200, nil)
 	var s Summary
 	b.call("GET", "summary", nil, 200, &s)
-	if s.Customers != 2 || s.Unactivated != 1 || s.Expiring != 1 || len(s.States) != 2 || s.States[0] != (Count{Active, 2}) || s.States[1] != (Count{Draft, 1}) {
+	if s.Customers != 2 || s.Unactivated != 1 || s.Unused != 1 ||
+		s.Expiring != 1 || len(s.States) != 2 || s.States[0] != (Count{Active, 2}) || s.States[1] != (Count{Draft, 1}) {
 		t.Errorf("%+v", s)
 	}
 	b.call("POST", "entitlements/"+other.License+"/state", `{"state": "suspended"}`, 200, nil)
