@@ -21,12 +21,12 @@ import (
 
 // The terms of each license, with the defaults that docs/LICENSING.md names.
 const (
-	seats        = 2 // for three devices
-	scans        = 1000
-	scansServed  = scans * 105 / 100
-	graceDays    = 7
-	freeingPause = 30 // days
-	never        = math.MaxInt32
+	seats         = 2    // for three devices
+	scans         = 1000 // of a pack
+	servedPercent = 105
+	graceDays     = 7
+	freeingPause  = 30 // days
+	never         = math.MaxInt32
 )
 
 // seatDays is for how many days a seat lasts after the device's last contact. Floating seats are free on the next day.
@@ -43,7 +43,7 @@ type buyer struct {
 
 	lastDay, renewal, refund int
 	nextUse, nextFreeing     int
-	scans                    uint64
+	scans, renewals          uint64
 	devices                  [seats + 1]device
 }
 
@@ -85,10 +85,12 @@ func (b *buyer) metered() bool { return b.model.ChargeWay.Metered() }
 
 func (b *buyer) quota() uint64 {
 	if b.metered() {
-		return scans
+		return scans * (1 + b.renewals)
 	}
 	return seats
 }
+
+func (b *buyer) terms() signer.Terms { return signer.Terms{"Quota": fmt.Sprint(b.quota())} }
 
 // end is the first day after the grace.
 func (b *buyer) end() int {
@@ -122,7 +124,7 @@ func (b *buyer) holders() (list []*device) {
 func (b *buyer) buy(context.Context) error {
 	order := api.Order{
 		Customer: api.Customer{Contacts: []string{fmt.Sprintf("buyer%d@example.org", b.number)}},
-		Template: b.model.Name, Terms: signer.Terms{"Quota": fmt.Sprint(b.quota())},
+		Template: b.model.Name, Terms: b.terms(),
 	}
 	if b.lastDay != never && b.model.Name != issue.TrialModel {
 		order.LastDay = b.run.dateOf(b.lastDay)
@@ -153,11 +155,13 @@ func (b *buyer) liveDay(ctx context.Context) (err error) {
 	return b.useProgram(ctx)
 }
 
+// renew buys more time, and for pay per use another pack.
 func (b *buyer) renew() error {
 	b.run.count("renewals")
+	b.renewals++
 	b.lastDay = b.someDay()
 	b.planRenewal()
-	renewal := api.Amendment{LastDay: b.run.dateOf(b.lastDay)}
+	renewal := api.Amendment{LastDay: b.run.dateOf(b.lastDay), Terms: b.terms()}
 	if err := b.run.vendor.Call(http.MethodPatch, "entitlements/"+b.license, renewal, nil); err != nil {
 		return err
 	}
@@ -229,7 +233,7 @@ func (b *buyer) predict(d *device) (protocol.Code, string) {
 		return protocol.InvalidItem, "refusals after a refund"
 	case b.run.today >= b.end():
 		return protocol.Expired, "refusals after an expiry"
-	case full || b.metered() && b.scans >= scansServed:
+	case full || b.metered() && b.scans >= b.quota()*servedPercent/100:
 		return protocol.LimitExceeded, "refusals of a full license"
 	}
 	return protocol.OK, "grants"
@@ -253,10 +257,11 @@ func (b *buyer) mayFree() bool {
 	return served && !b.metered() && !b.model.ChargeWay.BySlot() && b.run.today >= b.nextFreeing
 }
 
+// freeSeat retires a device, and a new one takes its place. One that came back would give way to others [SEAT-2].
 func (b *buyer) freeSeat(ctx context.Context) error {
 	b.run.count("freed seats")
 	old := b.holders()[b.random.IntN(seats)]
-	old.seatEnd, b.nextFreeing = 0, b.run.today+freeingPause
 	seat := api.SeatToFree{Item: hostedtest.Item, Device: old.state.UUID}
+	*old, b.nextFreeing = device{}, b.run.today+freeingPause
 	return b.call(ctx, http.MethodPost, "licenses/"+b.license+"/free-seat", seat, nil)
 }
