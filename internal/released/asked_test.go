@@ -85,6 +85,9 @@ func (c *call) steady() bool {
 // free have content of any form: what changed, as the audit has it.
 var free = []string{"before", "after"}
 
+// late are missing in the first seconds after a start. TestSurface checks that they are still offered.
+var late = []string{"evaluated"}
+
 // misses lists what an old answer has and a new one has not. Values are compared too where
 // the data must be the same.
 func misses(was, is any, at string, values bool) (list []string) {
@@ -97,7 +100,11 @@ func misses(was, is any, at string, values bool) (list []string) {
 			return []string{at + " is no object any more"}
 		}
 		for name, value := range was {
-			if _, there := is[name]; !there {
+			_, there := is[name]
+			if !there && slices.Contains(late, name) {
+				continue
+			}
+			if !there {
 				list = append(list, at+"."+name+" is gone")
 				continue
 			}
