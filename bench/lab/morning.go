@@ -24,6 +24,7 @@ const (
 // killed and started, and all of them report. They do that again after it has become the leader of three nodes and
 // was killed. The servers have their default limits, and there is one round. [FLEET-4]
 func (l *Lab) Morning(ctx context.Context) (*Report, error) {
+	l.Rounds = 1
 	server, err := l.Site.startDefault(ctx, l.Out)
 	if err != nil {
 		return nil, err
