@@ -82,7 +82,8 @@ func recordActivation(t *testing.T, p programs, into string) {
 	vendor("entitlement", "create", "--organization", "200001", "--name", "Customer", "--template", "seats", "--license", "100001")
 	vendor("entitlement", "activate", "100001", "--uuid", "01234567-89AB-CDEF-0123-456789ABCDEF")
 	vendor("backup", "vendor.backup")
-	writeJSON(t, filepath.Join(into, "vendor-calls.json"), api.ask(t, api.calls(t)))
+	calls := withoutPath(filepath.Join(dir, "vendor"), api.ask(t, api.calls(t)))
+	writeJSON(t, filepath.Join(into, "vendor-calls.json"), calls)
 	write(t, filepath.Join(into, "vendor.backup"), read(t, filepath.Join(dir, "vendor.backup")))
 }
 

@@ -38,9 +38,9 @@ func makeRelease(t *testing.T, name string) {
 	p.must(t, dir, "released-app", "leave", "spool", s.Key, s.VendorKey())
 	p.must(t, dir, "muster", "backup", "first.tar.zst", "--data", s.DataDir()) // so the data knows of a backup, as the answers do
 	p.must(t, dir, "muster", "backup", "backup.tar.zst", "--data", s.DataDir())
-	writeJSON(t, filepath.Join(into, "calls.json"), s.withoutPath(s.port(t).ask(t, s.port(t).calls(t))))
+	writeJSON(t, filepath.Join(into, "calls.json"), withoutPath(s.DataDir(), s.port(t).ask(t, s.port(t).calls(t))))
 	commands := surfaceOf(t, p, "muster")
-	writeJSON(t, filepath.Join(into, "commands.json"), s.withoutPath(s.runs(t, commandsOf(commands))))
+	writeJSON(t, filepath.Join(into, "commands.json"), withoutPath(s.DataDir(), s.runs(t, commandsOf(commands))))
 	writeJSON(t, filepath.Join(into, "settings.json"), settingsOf(t, p))
 	talk := append([]string{s.Key, s.VendorKey()}, ways(t)...)
 	write(t, filepath.Join(into, "messages.json"), []byte(p.must(t, dir, "released-talk", talk...)+"\n"))
@@ -62,9 +62,9 @@ func makeRelease(t *testing.T, name string) {
 }
 
 // withoutPath keeps the path of the data directory out of recorded answers.
-func (s *server) withoutPath(calls []call) []call {
+func withoutPath(data string, calls []call) []call {
 	for i := range calls {
-		calls[i].Answer = bytes.ReplaceAll(calls[i].Answer, []byte(s.DataDir()), []byte("DATA"))
+		calls[i].Answer = bytes.ReplaceAll(calls[i].Answer, []byte(data), []byte("DATA"))
 	}
 	return calls
 }
