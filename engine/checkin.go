@@ -222,47 +222,54 @@ func (c *Core) prove(d *Decision, n uint32) bool {
 	return row.flags&flagUnproven == 0
 }
 
-// takeSeat writes the client's seat on the item, new or refreshed. A seat that
-// is held through another project stays there [CLI-9]; then the client gets a
-// place beside it that shows where it was granted. new says where the client
-// has not been before.
-func (c *Core) takeSeat(d *Decision, p *catalog.Project, m match, proven bool) (st seat, new scope) {
-	seats := c.clientSeats(&d.Request.UUID)
-	at, before := seats.of(m.item.Ordinal, p.Ordinal)
-	if before == nil {
-		at = seats.free()
-		st = seat{item: m.item.Ordinal, project: uint16(p.Ordinal)}
-		new = c.firstIn(&d.Request.UUID, &st, func(place, *seat) bool { return true })
-		if m.item.Ceiling != 0 {
-			st.detail, st.flags = paced(c.paceNow(), st.flags)
-		}
-	} else {
+// placeFor finds the client's place on an item through a project, or a free one, and returns its content for a grant.
+// new says where the client has not been before.
+func (c *Core) placeFor(seats *clientSeats, p *catalog.Project, item *catalog.Item) (at place, st seat, new scope) {
+	if at, before := seats.of(item.Ordinal, p.Ordinal); before != nil {
 		st = *before
+		st.flags &^= seatEnded | seatLeaving
+		return at, st, 0
 	}
-	st.flags &^= seatReleased | seatFreed | seatBeside | seatLeaving
-	lent := c.loanOf(&d.Request.UUID, m.item.Ordinal)
+	at, st = seats.free(), seat{item: item.Ordinal, project: uint16(p.Ordinal)}
+	if item.Ceiling != 0 {
+		st.detail, st.flags = paced(c.paceNow(), st.flags)
+	}
+	return at, st, c.firstIn(&seats.cl.row.uuid, &st, func(place, *seat) bool { return true })
+}
+
+// takeSeat writes the client's seat on the item: new, renewed or moved. If the seat stays in another project, the
+// client gets a place beside it that shows where it was granted.
+func (c *Core) takeSeat(d *Decision, p *catalog.Project, m match, proven bool) (st seat, new scope) {
+	uuid, asked := &d.Request.UUID, seatsAsked(m.item, d.Request.CheckIn.Instances)
+	seats, lent := c.clientSeats(uuid), c.loanOf(uuid, m.item.Ordinal)
+	at, st, new := c.placeFor(&seats, p, m.item)
 	heldAt, held := seats.held(m.item.Ordinal)
+	moves := m.holds && c.mayMove(uuid, held, p, m.item, asked)
 	if m.item.ChargeWay == license.ConcurrentInstance {
 		st.flags &^= seatSingle
-		if st.detail = uint16(max(1, d.Request.CheckIn.Instances)); lent != (loan{}) { // its grant may still be in use
+		st.detail = uint16(asked)
+		if lent != (loan{}) { // its grant may still be in use
 			st.detail = max(st.detail, held.detail)
 		}
 		c.shareInstances(&seats, at, &st)
 	}
 	until := cmp.Or(m.loan.until(), c.activeUntil(m.item))
 	if m.holds {
-		if until = max(until, c.keptUntil(m.item, held), lent.licensed); m.loan.borrowed != 0 && lent.licensed == 0 {
+		until = max(until, c.keptUntil(m.item, held), lent.licensed)
+		if m.loan.borrowed != 0 && lent.licensed == 0 {
 			m.loan.borrowed = until
 		}
-		if m.item.TakesSeats() { // another program may have a grant from before an earlier expiry
-			until = max(until, held.activeUntil)
-		}
-		if held != before {
-			st.activeUntil, st.flags = until, st.flags&^seatDismissed|seatBeside
+		until = max(until, held.activeUntil) // another program may have a grant from before an earlier expiry
+		switch {
+		case moves:
+			c.moveSeat(heldAt, at, st)
+			st = *c.seatAt(at)
+		case at != heldAt:
+			st.standBeside(until)
 			c.setSeat(at, st)
 			at, st = heldAt, *held
-			st.flags &^= seatLeaving
 		}
+		st.flags &^= seatLeaving
 	}
 	if m.item.TakesSeats() {
 		st.flags &^= seatDismissed
@@ -388,7 +395,7 @@ func (c *Core) repeatAnswer(d *Decision, n uint32) bool {
 		if st == nil || code != protocol.OK || uint64(st.instances()) > item.Quota || c.isFreed(st) || c.isSurplus(st) {
 			continue
 		}
-		room, _ := c.room(p, item, 1, st)
+		room, _ := c.room(p, item, &d.Request.UUID, 1, st)
 		switch left := c.creditLeft(n+1, item); {
 		case item.ChargeWay.Metered() && room == roomNone && left == 0: // used up since then: another one may have served
 		case item.ChargeWay.Metered() && room == roomNone && hardlyAny(left, item):

@@ -71,7 +71,7 @@
 //   - seats.go, shares.go, expiries.go, slots.go, peaks.go: who holds seats, and what counts against the quota
 //   - credit.go, pace.go, withdraw.go: uses that are set aside, above the ceiling, or rejected afterwards
 //   - queue.go, waiting.go, offers.go: the queues, what check-ins do with them, and the seats that are kept for waiters
-//   - surplus.go, ranking.go: the seats beyond a smaller limit
+//   - surplus.go, ranking.go: the seats beyond a smaller limit; moves.go: seats that change their project
 //   - freeing.go, vacancies.go, predecessors.go: seats that are freed by hand, and devices that come back
 //   - period.go, creditperiod.go: quotas that start again
 //   - users.go, allow.go, idle.go, seatlist.go: seats of people, who may have one, idle ones, and their list

@@ -172,6 +172,11 @@ func renewable(held *seat) *seat {
 	return held
 }
 
+// covers says whether a held seat, which may be nil, is renewable and has at least a weight.
+func (st *seat) covers(weight uint64) bool {
+	return renewable(st) != nil && weight <= uint64(st.weight())
+}
+
 // freedGrants are the grants that a client may still have for seats that were freed.
 func (c *Core) freedGrants(uuid *[16]byte) (list []protocol.EndedGrant) {
 	seats := c.clientSeats(uuid)

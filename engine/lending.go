@@ -37,9 +37,7 @@ func (c *Core) lend(at place, l loan) {
 	}
 	l.borrowed, l.licensed = max(l.borrowed, before.borrowed), max(l.licensed, before.licensed)
 	c.putLoan(at, l, c.loans.borrowers(at))
-	if c.catalog.ItemAt(l.item).ChargeWay.BySlot() {
-		c.countLoan(at)
-	}
+	c.countLoan(at)
 }
 
 func (c *Core) endLoan(at place) {
@@ -79,7 +77,7 @@ func (c *Core) passLoans() {
 		switch l := c.loans.at(at); {
 		case l == loan{} && !c.mayRevive(c.loans.stored(at)):
 			c.endLoan(at)
-		case l != loan{} && c.catalog.ItemAt(l.item).ChargeWay.BySlot():
+		case l != loan{}:
 			c.countLoan(at)
 		}
 	}
@@ -90,10 +88,13 @@ func (c *Core) mayRevive(l loan) bool {
 	return l.until() <= c.second && c.maySetBackBefore(int64(l.until()))
 }
 
-// countLoan counts a seat in the present slot, as a report would. A later report of that slot does not count it again.
+// countLoan counts a seat of a concurrent item in the present slot, as a report would. A later report of that slot does
+// not count it again.
 func (c *Core) countLoan(at place) {
 	l := c.loans.at(at)
-	c.countSlots(c.catalog.ItemAt(l.item), at, c.seatAt(at), &l.uuid, []protocol.Line{{Slot: c.slot()}})
+	if item := c.catalog.ItemAt(l.item); item.ChargeWay.BySlot() {
+		c.countSlots(item, at, c.seatAt(at), &l.uuid, []protocol.Line{{Slot: c.slot()}})
+	}
 }
 
 // keepLoans gives seats with a loan their ends back, after the clock was set back: their grants last.

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"muster/engine/catalog"
-	"muster/internal/quota"
 	"muster/protocol"
 )
 
@@ -85,17 +84,6 @@ func (c *Core) givesWay(next successor, v vacancy) (place, bool) {
 	if held == nil || c.loans.at(at) != (loan{}) {
 		return 0, false
 	}
-	helps := c.stockWithout(held, next).Has(seatsAsked(next.item, next.CheckIn.Instances))
+	helps := c.stock(next.item, next.project, held).Within(next.limit).Has(seatsAsked(next.item, next.CheckIn.Instances))
 	return at, helps && (v.waived || c.mayFreeEarly(next.item))
-}
-
-// stockWithout is a successor's stock after a seat has ended. That of another project may go back to its reserve.
-func (c *Core) stockWithout(held *seat, next successor) quota.Stock {
-	s := c.stock(next.item, next.project, held).Within(next.limit)
-	own, other := c.shareWithReserves(next.item, next.project), c.shares.share(held.item, uint32(held.project))
-	if other != own {
-		back := quota.Above(other.reserve, other.held-uint64(held.weight())) - other.unused
-		s.Reserved = own.keptFrom(next.item, s.Reserved+back)
-	}
-	return s
 }

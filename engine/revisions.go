@@ -72,7 +72,7 @@ func (c *Core) recallOutdated(d *Decision, row *deviceRow, p *catalog.Project) b
 		return false
 	case c.mayBeUnlisted(p, &d.Request.UUID):
 		return false
-	case !c.mayServeAgain(p, item, own, d.Request.Stream) && !(c.revoked(item) && item.Credit > 0):
+	case !c.mayServeAgain(p, item, own, &d.Request) && !(c.revoked(item) && item.Credit > 0):
 		return false
 	case !c.recalls.allow(c.second):
 		return false
@@ -84,16 +84,16 @@ func (c *Core) recallOutdated(d *Decision, row *deviceRow, p *catalog.Project) b
 }
 
 // mayServeAgain says whether a project has room for the holder of a grant: on its item, or on one that has replaced it.
-func (c *Core) mayServeAgain(p *catalog.Project, item *catalog.Item, own *seat, stream uint32) bool {
+func (c *Core) mayServeAgain(p *catalog.Project, item *catalog.Item, own *seat, r *protocol.Request) bool {
 	if item.Validity(c.now) == protocol.OK {
-		room, _ := c.room(p, item, own.instances(), own)
-		return slices.Contains(p.Items, item) && (room != roomNone || c.creditLeft(stream, item) > 0)
+		room, _ := c.room(p, item, &r.UUID, own.instances(), own)
+		return slices.Contains(p.Items, item) && (room != roomNone || c.creditLeft(r.Stream, item) > 0)
 	}
 	return slices.ContainsFunc(p.Items, func(other *catalog.Item) bool {
 		if other.Validity(c.now) != protocol.OK || item.Product != "" && other.Product != item.Product {
 			return false
 		}
-		room, _ := c.room(p, other, own.instances(), nil)
+		room, _ := c.room(p, other, &r.UUID, own.instances(), nil)
 		return room != roomNone
 	})
 }

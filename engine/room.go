@@ -36,15 +36,19 @@ func (c *Core) limit(item *catalog.Item) uint64 {
 
 // stock is an item's stock for a project, as if a client had given back its own seat. own may be nil.
 func (c *Core) stock(item *catalog.Item, p *catalog.Project, own *seat) quota.Stock {
-	sh, held := c.shareWithReserves(item, p), uint64(0)
+	sh := c.shareWithReserves(item, p)
+	s := quota.Stock{Limit: c.limit(item), Taken: c.used(item), Capped: true, Cap: p.CapOf(item), Own: sh.used(item)}
+	unused := sh.of.reserves.unused - sh.unused
 	if own != nil && item.TakesSeats() {
-		held = uint64(own.weight())
+		held, holder := uint64(own.weight()), c.shares.share(item.Ordinal, uint32(own.project))
+		s.Taken -= held
+		if holder == sh {
+			s.Own -= held
+		} else { // the seat may go back to the reserve of its project
+			unused += quota.Above(holder.reserve, holder.held-held) - holder.unused
+		}
 	}
-	s := quota.Stock{Limit: c.limit(item), Taken: c.used(item) - held, Capped: true, Cap: p.CapOf(item)}
-	s.Own, s.Reserved = sh.used(item), sh.keptFrom(item, sh.of.reserves.unused-sh.unused)
-	if held > 0 && uint32(own.project) == p.Ordinal {
-		s.Own -= held
-	}
+	s.Reserved = sh.keptFrom(item, unused)
 	return s
 }
 
@@ -125,7 +129,7 @@ func seatsAsked(item *catalog.Item, instances uint32) uint64 {
 
 // room checks the quota, and the project's share of it, for a client that asks for so many instances. own is its held
 // seat on the item, nil if it has none.
-func (c *Core) room(p *catalog.Project, item *catalog.Item, instances uint32, own *seat) (room, shortage) {
+func (c *Core) room(p *catalog.Project, item *catalog.Item, uuid *[16]byte, instances uint32, own *seat) (room, shortage) {
 	bySlot, asked := item.ChargeWay.BySlot(), seatsAsked(item, instances)
 	if item.ChargeWay == license.Domain {
 		return roomFree, shortage{}
@@ -135,14 +139,18 @@ func (c *Core) room(p *catalog.Project, item *catalog.Item, instances uint32, ow
 			return roomNone, why
 		}
 	}
+	holder := p
 	if own != nil && item.TakesSeats() {
-		if asked <= uint64(own.weight()) && renewable(own) != nil && !c.isSurplus(own) {
+		if own.covers(asked) && !c.isSurplus(own) || c.mayMove(uuid, own, p, item, asked) {
 			return roomFree, shortage{}
 		}
-		p = c.catalog.ProjectAt(uint32(own.project)) // in which the seat stays [CLI-9]
+		holder = c.catalog.ProjectAt(uint32(own.project))
 	}
-	switch s := c.stock(item, p, renewable(own)); {
+	switch s := c.stock(item, holder, renewable(own)); {
 	case !s.Has(asked):
+		if asking := c.stock(item, p, renewable(own)); !asking.Has(asked) { // a refusal names the device's own project
+			s = asking
+		}
 		return roomNone, c.shortageOf(item, s, asked)
 	case bySlot || s.Within(item.Quota).Has(asked):
 		return roomFree, shortage{}
@@ -184,8 +192,8 @@ func (c *Core) shortageOf(item *catalog.Item, s quota.Stock, asked uint64) short
 func (c *Core) roomFor(d *Decision, p *catalog.Project, item *catalog.Item, own *seat, stream uint32) (room, shortage) {
 	in := d.Request.CheckIn
 	asked, lent := seatsAsked(item, in.Instances), c.loanOf(&d.Request.UUID, item.Ordinal)
-	grows := renewable(own) == nil || asked > uint64(own.weight())
-	room, why := c.room(p, item, in.Instances, own)
+	grows := !own.covers(asked)
+	room, why := c.room(p, item, &d.Request.UUID, in.Instances, own)
 	switch credit := c.creditLeft(stream, item); {
 	case c.tooManyMachines(&d.Request, item):
 		return roomNone, shortage{code: protocol.TooManyMachines}
@@ -258,7 +266,7 @@ func (c *Core) hasLicenseSeat(d *Decision, p *catalog.Project, item *catalog.Ite
 	uuid, instances := &d.Request.UUID, d.Request.CheckIn.Instances
 	seats, asked := c.clientSeats(uuid), seatsAsked(item, instances)
 	_, own := seats.held(item.Ordinal)
-	if room, _ := c.room(p, item, instances, own); room != roomFree || !c.mayPass(p, item, d, own) {
+	if room, _ := c.room(p, item, uuid, instances, own); room != roomFree || !c.mayPass(p, item, d, own) {
 		return false
 	}
 	switch licensed := c.loanOf(uuid, item.Ordinal).licensed; {
@@ -267,5 +275,7 @@ func (c *Core) hasLicenseSeat(d *Decision, p *catalog.Project, item *catalog.Ite
 	case item.ChargeWay.BySlot():
 		return c.lendable(item, p, uuid, asked, item.Quota, c.second).code == protocol.OK
 	}
-	return c.stock(item, p, own).Within(item.Quota).Has(asked)
+	s := c.stock(item, p, own)
+	s.Reserved = c.stock(item, p, nil).Reserved // a seat that fills the reserve of another project can stay there
+	return s.Within(item.Quota).Has(asked)
 }

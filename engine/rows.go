@@ -55,7 +55,29 @@ type seat struct {
 	flags       uint16
 }
 
-// Flags of a seat.
+// The states of a seat, on an item that takes seats. The first four count against the quota.
+//
+//	state      flag           meaning
+//	held       none           check-ins renew it, and reports too if the item counts devices
+//	surplus    seatSurplus    beyond a limit; it ends with its grant
+//	leaving    seatLeaving    given back beyond FreeCap; it ends with its grant
+//	dismissed  seatDismissed  freed by the operator; it ends with its grant
+//	released   seatReleased   given back, and free
+//	freed      seatFreed      freed by the operator, and free
+//	beside     seatBeside     only the record of a grant: the seat is held through another project
+//	expired    any            activeUntil has passed
+//
+// The transitions:
+//
+//	any         -> held                 a granted check-in (takeSeat)
+//	first four  -> beside               the seat moves to another project (moveSeat)
+//	last four   -> beside               a granted check-in whose seat stays in another project (takeSeat)
+//	held       <-> surplus              a ranking (markSeat)
+//	first four  -> released or leaving  the device gives it back (giveBack)
+//	first four  -> freed or dismissed   the operator frees it (FreeSeat), or a successor comes (vacate)
+//	any         -> expired              time passes
+//
+// Surplus, leaving and dismissed can apply together. A borrowed seat stays surplus through a check-in.
 const (
 	seatUsed     = 1 << iota // a report came: first use is past [DEV-1]
 	seatReleased             // given back by the device [CLI-6]

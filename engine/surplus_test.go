@@ -127,15 +127,3 @@ func TestSurplusOfLargeFleet(t *testing.T) {
 		t.Errorf("%d of %d seats are surplus after %d batches", counts.All, b.held(1), batches)
 	}
 }
-
-func TestFreedSeatPassesNoCapThroughAnotherProject(t *testing.T) { // [SEAT-1] [CLI-9]
-	b := newBed(t)
-	p, d := b.fullItem(nodeLocked, 2)
-	b.reviseQuota(nodeLocked, 5)
-	elsewhere := b.device(b.second(p))
-	elsewhere.uuid = d[1].uuid
-	b.wantServed("+", elsewhere)
-	b.capAt(p, 1)
-	b.freeSeatOf(d[1])
-	b.wantServed("-+", elsewhere, d[0])
-}

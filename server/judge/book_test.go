@@ -28,6 +28,7 @@ type item struct {
 
 // seat is one that a device may still hold.
 type seat struct {
+	project     string
 	weight      int
 	latest      int // weight of the newest grant: a device has one number of instances [INST-1]
 	until, lent time.Time
@@ -93,7 +94,7 @@ func (it *item) most(without *device) use {
 	u := use{}
 	for d, s := range it.seats {
 		if d != without && s.until.After(time.Now()) {
-			u[d.project] += s.weight
+			u[s.project] += s.weight
 		}
 	}
 	from, to, _ := it.period()
@@ -145,7 +146,7 @@ func (it *item) working(without *device, counts func(*program) bool) use {
 				weight = max(weight, it.weight(p.grant.Instances))
 			}
 		}
-		u[d.project] += min(weight, s.latest)
+		u[s.project] += min(weight, s.latest)
 	}
 	return u
 }
@@ -161,7 +162,7 @@ func (it *item) mayHold(d *device) int {
 // hold notes that a device has got a seat, or has used it.
 func (it *item) hold(d *device, weight int, until time.Time) *seat {
 	if it.mayHold(d) == 0 {
-		it.seats[d] = &seat{taken: time.Now()}
+		it.seats[d] = &seat{project: d.project, taken: time.Now()}
 	}
 	s := it.seats[d]
 	s.weight, s.latest = max(s.weight, weight), cmp.Or(weight, s.latest)

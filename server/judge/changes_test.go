@@ -38,7 +38,7 @@ func (w *world) lower(args []string) bool {
 	renewed, refused := w.renewHolders(it)
 	w.judgeSurplus(it, renewed, refused)
 	if !hadSurplus && it.is(byDevice) {
-		w.judgeOrder(renewed, refused, heard)
+		w.judgeOrder(it, renewed, refused, heard)
 	}
 	return true
 }
@@ -89,26 +89,27 @@ func (w *world) renewHolders(it *item) (renewed, refused []*device) {
 func (w *world) judgeSurplus(it *item, renewed, refused []*device) {
 	stay, mayStay := use{}, it.most(nil)
 	for _, d := range renewed {
-		stay[d.project] += it.mayHold(d)
+		stay[it.seats[d].project] += it.mayHold(d)
 	}
 	overReserved := it.reserve["P"]+it.reserve["Q"] > it.quota() // then the order of arrival decides
 	if it.exceeds(stay) && !overReserved {
 		w.breach("[SEAT-1] the surplus is not renewed", "item %s was renewed for %v", it.id, stay)
 	}
 	for _, d := range refused {
-		mayStay[d.project] -= it.mayHold(d)
+		mayStay[it.seats[d].project] -= it.mayHold(d)
 	}
 	for _, d := range refused {
-		if it.mayHold(d) <= it.left(d.project, mayStay, it.limit()) {
+		if it.mayHold(d) <= it.left(it.seats[d].project, mayStay, it.limit()) {
 			w.breach("[SEAT-1] only the surplus loses its seats", "%s has lost item %s beside %v", d.name, it.id, mayStay)
 		}
 	}
 }
 
-func (w *world) judgeOrder(renewed, refused []*device, heard map[*device]contact) {
+func (w *world) judgeOrder(it *item, renewed, refused []*device, heard map[*device]contact) {
 	for _, goes := range refused {
 		silentLonger := func(stays *device) bool {
-			return stays.project == goes.project && heard[stays].latest.Unix() < heard[goes].earliest.Unix()
+			together := it.seats[stays].project == it.seats[goes].project
+			return together && heard[stays].latest.Unix() < heard[goes].earliest.Unix()
 		}
 		if i := slices.IndexFunc(renewed, silentLonger); i >= 0 {
 			w.breach("[SEAT-1] the devices that were silent longest go", "%s goes, %s stays", goes.name, renewed[i].name)

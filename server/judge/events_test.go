@@ -49,6 +49,7 @@ var allEvents = []event{
 	{"license", 5, "m1|m2|m4 ITEM 1d|2d|9d|60d", (*world).license},
 	{"free", 2, anyDevice + "|u0 ITEM", (*world).free},
 	{"replace", 4, "d1|d2 ITEM d1|d2|d3", (*world).replace},
+	{"move", 3, "u0|u0|d1|d4", (*world).move},
 	{"crowd", 2, "12345|31524|4213|21", (*world).crowd},
 	{"lower", 3, "ITEM quota|quota|cap|reserve 1|1|2|3", (*world).lower},
 	{"outage", 1, anyProgram + " 3s|45s|90s|135s|3m|225s|270s", running((*world).outage)},

@@ -31,10 +31,18 @@ func (w *world) free(args []string) bool {
 }
 
 // shownAsHeld asks the API whether a device holds a seat.
-func (w *world) shownAsHeld(it *item, d *device) bool {
+func (w *world) shownAsHeld(it *item, d *device) bool { return w.shownProject(it, d) != "" }
+
+// shownProject asks the API in which project a device holds its seat; "" for none.
+func (w *world) shownProject(it *item, d *device) string {
 	var shown admin.Device
 	w.call("GET", "/api/v1/devices/"+d.uuid.String(), nil, &shown)
-	return slices.ContainsFunc(shown.Seats, func(s admin.Seat) bool { return s.Item == it.name() && s.Held })
+	for _, s := range shown.Seats {
+		if s.Item == it.name() && s.Held {
+			return s.Project
+		}
+	}
+	return ""
 }
 
 // noteFreed enters a freed seat in the book. It may stay taken until its grant ends.

@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"cmp"
 	"context"
 	"net/netip"
 	"slices"
@@ -39,7 +40,7 @@ type program struct {
 	title   string
 	machine string
 	disk    *disk
-	key     string
+	key     string // a device license, in place of the project's key
 	use     client.Use
 	app     *spool.App // nil while it does not run
 
@@ -83,14 +84,18 @@ func (d *device) program(title string) *program {
 	if i := slices.IndexFunc(d.programs, func(p *program) bool { return p.title == title }); i >= 0 {
 		return d.programs[i]
 	}
+	p := &program{device: d, title: title, use: useOf(title), endWait: func() {}}
+	p.machine, p.disk = d.name, d.disk
+	d.programs = append(d.programs, p)
+	return p
+}
+
+func (d *device) licenseKey() string {
 	key := license.LicenseKey{
 		ProjectID: projectID(d.project), OrganizationID: "2001",
 		Addresses: []license.Address{{Transport: "tcp", HostPort: "127.0.0.1:1", HandshakeKey: [32]byte{1}}},
 	}
-	p := &program{device: d, title: title, use: useOf(title), key: key.String(), endWait: func() {}}
-	p.machine, p.disk = d.name, d.disk
-	d.programs = append(d.programs, p)
-	return p
+	return key.String()
 }
 
 // options connect a program to its device's disk and to the server.
@@ -125,7 +130,7 @@ func (w *world) options(p *program) spool.Option {
 
 func (w *world) launch(p *program, more ...spool.Option) error {
 	vendorKey := string(must(w.Vendor.Public().MarshalText()))
-	app, err := spool.Start(p.key, vendorKey, "CAD", append(more, w.options(p))...)
+	app, err := spool.Start(cmp.Or(p.key, p.licenseKey()), vendorKey, "CAD", append(more, w.options(p))...)
 	w.book.Lock()
 	defer w.book.Unlock()
 	p.app, p.released, p.waits = app, false, false

@@ -29,7 +29,7 @@ func (w *world) observe(p *program, r *protocol.Request, a *protocol.Answer) {
 	switch {
 	case a.Code == protocol.NotAllowed && r.CheckIn.Label == nil: // the SDK asks again, with its label
 	case a.Kind == protocol.KindGranted:
-		w.granted(p, a)
+		w.granted(p, r, a)
 	case r.CheckIn != nil && a.Kind == protocol.KindRefused, a.QueuePosition > 0:
 		w.refused(p, a)
 	case r.Kind == protocol.KindReport && (a.Kind == protocol.KindAccepted || a.Code == protocol.SeatFreed):
@@ -169,7 +169,7 @@ func (it *item) unit() string {
 	return "uses"
 }
 
-func (w *world) granted(p *program, a *protocol.Answer) {
+func (w *world) granted(p *program, r *protocol.Request, a *protocol.Answer) {
 	g := must(license.DeviceLicense{Grant: a.Grant}.Peek())
 	it, until := w.item(g.ItemID), time.Unix(g.ActiveUntil, 0)
 	weight := it.weight(p.request.Instances)
@@ -177,8 +177,9 @@ func (w *world) granted(p *program, a *protocol.Answer) {
 		w.breach("[SOLD-1] a grant is within the terms", "%v got item %s", p, it.id)
 	}
 	w.noteSuccessor(it, p.device)
+	project := w.judgeMove(p, it, r.Seq == 0)
 	more := weight > it.mayHold(p.device) && it.credits[stream{p.device, a.Stream}].n == 0 && !it.is(domain)
-	if more && weight > it.left(p.project, it.least(p.device), it.seatLimit()) {
+	if more && weight > it.left(project, it.least(p.device), it.seatLimit()) {
 		w.breach("[SOLD-1] no grant without room for "+it.unit(), "%v got item %s beside %v", p, it.id, it.least(p.device))
 	}
 	if p.request.BorrowUntil != 0 {
@@ -189,7 +190,7 @@ func (w *world) granted(p *program, a *protocol.Answer) {
 	}
 	if it.is(seats) {
 		s := it.hold(p.device, weight, until)
-		s.freed = false
+		s.project, s.freed = project, false
 		if g.Flags&license.GrantBorrowed != 0 {
 			s.lent = later(s.lent, until)
 		}

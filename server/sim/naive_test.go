@@ -334,11 +334,16 @@ func (m *naive) take(client int, machine uint64, strange bool, project string, i
 			s = &naiveSeat{project: project, strange: strange}
 			m.seats[k] = s
 		}
+		moves := m.moves(i, client, m.projects[project], n)
 		if m.lent(s) {
 			n = max(n, s.n)
 		}
 		if g := m.grants[naiveKey{client, i.name, s.project}]; g != nil {
 			g.freed = false
+		}
+		if moves {
+			s.project, s.surplus = project, false
+			defer m.countLent()
 		}
 		s.dismissed, s.surplus = false, s.surplus && m.holdsTooMany(i, s.project)
 		s.strange = s.strange && strange
@@ -456,8 +461,8 @@ func (m *naive) check(i *naiveItem, product string, way license.ChargeWay) (stag
 func (m *naive) room(i *naiveItem, client int, p *naiveProject, n uint64) (string, protocol.Code) {
 	own := m.seatOf(client, i.name)
 	room, code := m.roomWith(i, own, p, n)
-	if room != "" && own != nil {
-		room = "own"
+	if room != "" && own != nil || code == protocol.LimitExceeded && m.moves(i, client, p, i.seats(n)) {
+		return "own", protocol.OK
 	}
 	return room, code
 }

@@ -58,6 +58,33 @@ func (m *naive) renews(i *naiveItem, s *naiveSeat) bool {
 	return s != nil && !s.dismissed && !(s.surplus && m.holdsTooMany(i, s.project))
 }
 
+// moves says whether a client's seat goes to another project, where it asks for n [SEAT-6].
+func (m *naive) moves(i *naiveItem, client int, p *naiveProject, n uint64) bool {
+	s := m.seatOf(client, i.name)
+	if s == nil || s.project == p.id {
+		return false
+	}
+	if m.lent(s) {
+		n = max(n, s.n)
+		if !m.lends(i, client, p, n, i.limit(), m.now) {
+			return false
+		}
+	}
+	most, capped := p.most[i.name]
+	here, reserves := m.held(i, p.id)+n, uint64(0)
+	fits := func() bool { return !m.beyondLimit(i, m.held(i, "")+m.reserved(i, p.id)+n) }
+	for _, other := range m.projects {
+		reserves += other.reserve[i.name]
+	}
+	switch {
+	case capped && here > most:
+		return false
+	case s.dismissed:
+		return fits()
+	}
+	return m.without(s, fits) || n <= s.n && here <= p.reserve[i.name] && reserves <= i.quota
+}
+
 // anySurplus says whether markSurplus has something to do.
 func (m *naive) anySurplus() bool {
 	for _, i := range m.items {
