@@ -113,7 +113,7 @@ func New(c Config) *Admin {
 	p.access = access.New(access.Config{
 		Store: store, Audit: p.audit, MetricsToken: c.MetricsToken, Leaderless: p.leaderless,
 		Config: accounts.Config{
-			Notices: p.notices, Now: c.Now, LocalToken: c.LocalToken, SetupCode: c.SetupCode, SetupDone: c.SetupDone,
+			Notices: p.notices, Now: p.correctedNow, LocalToken: c.LocalToken, SetupCode: c.SetupCode, SetupDone: c.SetupDone,
 		},
 	})
 	zones := &zoneAPI{p, objects.NewKind[Zone](store, catalog.ObjectDisplay)}
@@ -295,6 +295,10 @@ func callerName(r *http.Request) string {
 // now is the time that everything is decided by, unix seconds.
 func (a *shared) now() int64 { return a.Now() / 1e9 }
 
+// correctedNow follows a correction of the clock at once, in unix nanoseconds. Logins need that: authenticators and
+// identity providers have clocks of their own.
+func (a *shared) correctedNow() int64 { return a.Now() + int64(a.ClockCorrection()) }
+
 // read is what the audit has of a secret that somebody was shown.
 type read struct {
 	Read bool `json:"read"`
@@ -323,6 +327,8 @@ type LicenseServer interface {
 	Now() int64 // the time that everything is decided by, unix nanoseconds
 	// ClockOffset is how much the machine's clock is ahead of Now while it jumped and is not followed, else 0.
 	ClockOffset() time.Duration
+	// ClockCorrection is the part of a smaller step that Now has yet to follow.
+	ClockCorrection() time.Duration
 	// AcceptClock follows it from now on and returns what it says, in unix nanoseconds.
 	AcceptClock() int64
 

@@ -79,6 +79,9 @@ type Clock struct {
 	// How many seconds the machine's clock is ahead (negative: behind), after a jump of more than an hour that the
 	// server does not follow; otherwise 0.
 	OffsetSeconds int64 `json:"offsetSeconds"`
+	// How many seconds the machine's clock is ahead (negative: behind), after a correction of up to an hour that the
+	// server follows gradually; otherwise missing.
+	CorrectionSeconds int64 `json:"correctionSeconds,omitempty"`
 }
 
 // Counts says how much a server has.
@@ -174,7 +177,11 @@ func (a *serverAPI) rotateTickets(r *http.Request, in TicketRotation) (TicketKey
 }
 
 func (a *shared) clock() Clock {
-	return Clock{Time: time.Unix(0, a.Now()).UTC().Truncate(time.Second), OffsetSeconds: int64(a.ClockOffset().Round(time.Second) / time.Second)}
+	return Clock{
+		Time:              time.Unix(0, a.Now()).UTC().Truncate(time.Second),
+		OffsetSeconds:     int64(a.ClockOffset().Round(time.Second) / time.Second),
+		CorrectionSeconds: int64(a.ClockCorrection().Round(time.Second) / time.Second),
+	}
 }
 
 // acceptClock takes the machine's clock over, also one that is behind what was
@@ -182,7 +189,7 @@ func (a *shared) clock() Clock {
 func (a *serverAPI) acceptClock(r *http.Request) (Clock, error) {
 	err := a.Do(r.Context(), func(c *engine.Core) error {
 		before := a.clock()
-		if err := c.SetBack(a.Now() + int64(a.ClockOffset())); err != nil { // where the machine's clock stands
+		if err := c.SetBack(a.correctedNow() + int64(a.ClockOffset())); err != nil { // where the machine's clock stands
 			return err
 		}
 		a.AcceptClock()

@@ -24,7 +24,7 @@ type signOnAPI struct {
 }
 
 func newSignOn(l *alerting, store *objects.Store) *signOnAPI {
-	return &signOnAPI{l, objects.NewKind[signon.Settings](store, catalog.ObjectSignOn), &signon.Provider{Now: l.Now, Reach: l.AlertReach}}
+	return &signOnAPI{l, objects.NewKind[signon.Settings](store, catalog.ObjectSignOn), &signon.Provider{Now: l.correctedNow, Reach: l.AlertReach}}
 }
 
 func (a *signOnAPI) routes() []route {

@@ -19,7 +19,7 @@ type watching struct {
 // measured, far less than the default floor is written meanwhile.
 const diskEvery = time.Second
 
-// watchDisk watches the free space and the refusals, until stopDisk.
+// watchDisk watches the free space, the clock and the refusals, until stopDisk.
 func (s *Server) watchDisk() {
 	s.watching.quit, s.watching.done = make(chan struct{}), make(chan struct{})
 	s.lookAtDisk()
@@ -33,6 +33,7 @@ func (s *Server) watchDisk() {
 				return
 			case <-tick.C:
 				s.lookAtDisk()
+				s.storeCorrection()
 				s.purge()
 				if s.refused.looks++; s.refused.looks%refusalsEvery == 0 {
 					s.lookAtRefusals()
@@ -51,6 +52,7 @@ func (s *Server) stopDisk() {
 	close(s.watching.quit)
 	<-s.watching.done
 	s.watching.quit = nil
+	s.storeCorrection()
 	s.lookAtDisk()
 }
 

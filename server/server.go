@@ -38,6 +38,8 @@ type Server struct {
 	refused  refusals
 	failed   chan error // the server can't go on
 	again    chan error // it has to start again, see RestartError
+
+	storedCorrection time.Duration // see clock.go
 }
 
 // Open brings a server up; when it returns, devices are served. Call Run, and
@@ -151,7 +153,7 @@ func (s *Server) Recover() error {
 	if err := s.Dir.JournalBegun(); err != nil {
 		return errors.Join(err, store.Close())
 	}
-	s.Clock.Start(store.Core.UnixNano())
+	s.startClock()
 	cycle := decider.CycleConfig{
 		Core: store.Core, Journal: store.Journal, Checkpoint: store.Checkpoint, CheckpointIndex: store.CheckpointIndex, Untimed: s.config.BulkLoad,
 		Sign: func(statement []byte) []byte { return ed25519.Sign(s.Identity.SigningKey, statement) }, Now: s.Clock.Now,

@@ -112,6 +112,7 @@ func (s *Server) Now() int64                                      { return s.Tim
 func (s *Server) DiskLow() bool                                   { return s.DiskFull }
 func (s *Server) CheckpointFails() bool                           { return s.CheckpointFault }
 func (s *Server) ClockOffset() time.Duration                      { return s.Ahead }
+func (s *Server) ClockCorrection() time.Duration                  { return 0 }
 func (s *Server) DeviceAddr() string                              { return s.TCP }
 func (s *Server) DeviceURL() string                               { return s.HTTP }
 func (s *Server) NodeAddrs() []license.Address                    { return s.Nodes }

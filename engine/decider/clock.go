@@ -6,28 +6,45 @@ import (
 	"time"
 )
 
-// ClockJumpMax is how much the wall clock may leave the time since boot before
-// it is not followed any more.
-const ClockJumpMax = time.Hour
+const (
+	// ClockJumpMax is how much the wall clock may leave the time since boot before
+	// it is not followed any more.
+	ClockJumpMax = time.Hour
+	// ClockStepMax is the largest correction that applies at once.
+	ClockStepMax = time.Second
+	// ClockSlew is how many seconds it takes to apply one second of a larger correction. Devices measure grants by
+	// their own clocks, so on the server a floating seat ends at most 3.6 seconds early or late.
+	ClockSlew = 100
+	// firstSync is the time after a boot in which a time server may set the clock for the first time.
+	firstSync = 10 * time.Minute
+)
 
-// Clock is the time that everything is decided by. It follows the machine's wall
-// clock while that agrees with the time since boot, which cannot be set. When the wall
-// clock jumps by more than [ClockJumpMax], either way, the time goes on without
-// it until it comes back or the operator accepts it. Any goroutine may use it.
+// Clock is the time that everything is decided by. It runs with the time since boot, which cannot be set, and follows
+// the steps of the machine's wall clock according to their size:
+//
+//   - up to [ClockStepMax]: at once.
+//   - up to [ClockJumpMax]: gradually, so that seats neither end early nor stop ending [SEAT-7].
+//   - beyond that: only when the operator accepts it, or at the machine's first synchronization, see [Clock.Start].
+//
+// Any goroutine may use it.
 type Clock struct {
 	wall func() int64         // unix nanoseconds
 	boot func() time.Duration // since the machine started
 	log  *slog.Logger
 
-	mu     sync.Mutex
-	time   int64         // unix nanoseconds, when the wall clock was last followed
-	since  time.Duration // the time since boot then
-	offset time.Duration // by which the wall clock is ahead while it is not followed, else 0
+	mu         sync.Mutex
+	since      time.Duration // the time since boot at the last reading
+	target     int64         // unix nanoseconds then: the wall clock without its jump
+	offset     time.Duration // that jump: the wall clock minus target
+	correction time.Duration // that remains to be applied: target minus the time
+
+	resumed       bool // the server has decided before this start
+	startedBehind bool // the wall clock has not been followed since the start
 }
 
 // NewClock makes a clock that begins with what the wall clock says.
 func NewClock(wall func() int64, boot func() time.Duration, log *slog.Logger) *Clock {
-	return &Clock{wall: wall, boot: boot, log: log, time: wall(), since: boot()}
+	return &Clock{wall: wall, boot: boot, log: log, target: wall(), since: boot()}
 }
 
 // Now is the time in unix nanoseconds.
@@ -37,31 +54,55 @@ func (c *Clock) Now() int64 {
 	return c.read()
 }
 
-// read follows the wall clock, or notes that it can't be.
+// read brings all fields up to date, and returns the time.
 func (c *Clock) read() int64 {
-	wall, boot := c.wall(), c.boot()
-	expected := c.time + int64(boot-c.since)
-	offset := time.Duration(wall - expected)
-	if offset.Abs() > ClockJumpMax {
-		if c.offset == 0 {
-			c.log.Error("the wall clock jumped and is not followed: set it right, or, if it is right now, run \"muster clock accept\"", "wall", time.Unix(0, wall).UTC(), "used", time.Unix(0, expected).UTC())
+	wall := c.wall()
+	c.pass(c.boot())
+	switch step := time.Duration(wall - c.target); {
+	case step.Abs() <= ClockJumpMax:
+		c.follow(wall, c.correction+step)
+		if step.Abs() > ClockStepMax && c.correction != 0 {
+			c.log.Info("the wall clock was corrected; the server's time follows gradually",
+				"by", step.Round(time.Second).String(), "takes", (c.correction.Abs() * ClockSlew).Round(time.Second).String())
 		}
-		c.offset = offset
-		return expected
+	case step > 0 && (c.startedBehind || c.resumed && c.since < firstSync):
+		c.follow(wall, 0)
+	default:
+		if c.offset == 0 {
+			c.log.Error("the wall clock jumped and is not followed: set it right, or, if it is right now, run \"muster clock accept\"",
+				"wall", time.Unix(0, wall).UTC(), "used", time.Unix(0, c.target).UTC())
+		}
+		c.offset = step
 	}
-	c.follow(wall, boot)
-	return wall
+	return c.target - int64(c.correction)
 }
 
-func (c *Clock) follow(wall int64, boot time.Duration) {
+// pass lets the time run until a time since boot, and applies that part of the correction.
+func (c *Clock) pass(boot time.Duration) {
+	most := max(0, boot/ClockSlew-c.since/ClockSlew)
+	c.correction -= max(-most, min(c.correction, most))
+	c.target += int64(boot - c.since)
+	c.since = boot
+}
+
+func (c *Clock) follow(wall int64, correction time.Duration) {
 	if c.offset != 0 {
 		c.log.Info("the wall clock is followed again", "wall", time.Unix(0, wall).UTC())
 	}
-	c.time, c.since, c.offset = wall, boot, 0
+	c.target, c.offset, c.startedBehind = wall, 0, false
+	c.setCorrection(correction)
 }
 
-// Offset is how much the wall clock is ahead of the time, 0 while it is
-// followed.
+// setCorrection keeps the time at most [ClockJumpMax] behind: a machine that is often paused would else fall further
+// and further behind, and serve expired licenses.
+func (c *Clock) setCorrection(d time.Duration) {
+	c.correction = min(d, ClockJumpMax)
+	if d.Abs() <= ClockStepMax {
+		c.correction = 0
+	}
+}
+
+// Offset is the jump of the wall clock that is not followed, 0 if there is none.
 func (c *Clock) Offset() time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -69,24 +110,66 @@ func (c *Clock) Offset() time.Duration {
 	return c.offset
 }
 
-// Start says what time was decided by last, in an earlier process: if the wall
-// clock is further back than [ClockJumpMax], the time goes on from there.
-func (c *Clock) Start(last int64) {
+// Correction is how much the time has yet to gain on the wall clock; it is negative while the time is ahead.
+func (c *Clock) Correction() time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if last-c.read() > int64(ClockJumpMax) {
-		c.time, c.since = last, c.boot()
+	c.read()
+	return c.correction
+}
+
+// Corrected is the time with its whole correction, for comparisons with the clocks of other machines.
+func (c *Clock) Corrected() int64 {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.read()
+	return c.target
+}
+
+// Start takes over the last time and the remaining correction of an earlier process. The time never starts before last.
+//
+// A machine without a clock battery starts behind, until a time server sets it. That jump forward is followed if it
+// comes soon after the boot, or if the wall clock was far behind last. A later start would have accepted it too.
+func (c *Clock) Start(last int64, correction time.Duration) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.resumed = last != 0
+	c.read()
+	c.setCorrection(max(correction, -ClockJumpMax))
+	c.notBefore(last)
+	c.startedBehind = c.offset < 0
+}
+
+// notBefore lets the time run on from last, if it is earlier.
+func (c *Clock) notBefore(last int64) {
+	switch now := c.read(); {
+	case last <= now:
+	case last-c.target > int64(ClockJumpMax):
+		c.target, c.correction = last, 0
 		c.read()
+	default:
+		c.setCorrection(time.Duration(c.target - last))
 	}
 }
 
-// Accept follows the wall clock from now on, whatever it says, and returns that.
+// Accept follows the wall clock at once, whatever it says, and returns that.
 func (c *Clock) Accept() int64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	wall := c.wall()
-	c.follow(wall, c.boot())
+	c.since = c.boot()
+	c.follow(wall, 0)
 	return wall
+}
+
+// Align takes over the present time of the cluster's leader, so that a failover makes no step.
+func (c *Clock) Align(leader int64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.read()
+	if apart := time.Duration(c.target - leader); apart.Abs() <= ClockJumpMax {
+		c.setCorrection(apart)
+	}
 }
 
 // TakeOver says what time the node of a cluster decided by last that led before this one. If
@@ -94,8 +177,10 @@ func (c *Clock) Accept() int64 {
 func (c *Clock) TakeOver(last int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	now, wall := c.read(), c.wall()
-	if time.Duration(wall-last).Abs() < time.Duration(now-last).Abs() {
-		c.follow(wall, c.boot())
+	c.read()
+	wall := c.target + int64(c.offset)
+	if time.Duration(wall-last).Abs() < time.Duration(c.target-last).Abs() {
+		c.follow(wall, 0)
 	}
+	c.notBefore(last)
 }

@@ -48,9 +48,9 @@ func TestClock(t *testing.T) {
 		began := m.wall
 		m.pass(time.Minute, 0)
 		m.want(t, "undisturbed", began.Add(time.Minute), 0)
-		m.pass(time.Minute, 30*time.Minute)
-		m.want(t, "set right by half an hour", began.Add(32*time.Minute), 0)
-		m.pass(time.Minute, -30*time.Minute)
+		m.pass(time.Minute, time.Second)
+		m.want(t, "set right by a second", began.Add(2*time.Minute+time.Second), 0)
+		m.pass(time.Minute, -time.Second)
 		m.want(t, "and back", began.Add(3*time.Minute), 0)
 
 		m.pass(time.Minute, jump)
@@ -80,20 +80,21 @@ func TestClockAtStart(t *testing.T) {
 	last := m.wall
 	m.pass(365*24*time.Hour, 0)
 	m.restart()
-	m.clock.Start(last.UnixNano())
+	m.clock.Start(last.UnixNano(), 0)
 	m.want(t, "a year later", m.wall, 0)
 
 	last = m.wall
 	m.pass(time.Minute, -24*time.Hour)
 	m.restart()
-	m.clock.Start(last.UnixNano())
+	m.clock.Start(last.UnixNano(), 0)
 	m.want(t, "a day back", last, -24*time.Hour+time.Minute)
 	m.pass(time.Minute, 0)
 	m.want(t, "a minute later", last.Add(time.Minute), -24*time.Hour+time.Minute)
 
 	m.restart()
-	m.clock.Start(m.wall.Add(30 * time.Minute).UnixNano())
-	m.want(t, "half an hour back", m.wall, 0) // the core lets time stand still for that
+	m.clock.Start(m.wall.Add(30*time.Minute).UnixNano(), 0)
+	m.pass(100*time.Second, 0)
+	m.want(t, "half an hour back", m.wall.Add(30*time.Minute-time.Second), 0)
 }
 
 // A node that takes over goes by the time of the one before it: with the wall clock after a jump
@@ -112,5 +113,72 @@ func TestClockOfTheNextLeader(t *testing.T) {
 			m.clock.TakeOver(used.Add(-time.Second).UnixNano())
 			m.want(t, "not accepted", used, 3*time.Hour)
 		}
+	}
+}
+
+func TestCorrectionIsGradual(t *testing.T) { // [SEAT-7]
+	for _, step := range []time.Duration{-time.Hour, -40 * time.Minute, 10 * time.Second, time.Hour} {
+		m := newMachineClocks()
+		m.pass(time.Minute, step)
+		m.want(t, "corrected", m.wall.Add(-step), 0)
+		m.pass(50*step.Abs(), 0)
+		m.want(t, "halfway", m.wall.Add(-step/2), 0)
+		if got := m.clock.Corrected(); got != m.wall.UnixNano() {
+			t.Errorf("the corrected time is %v, want %v", time.Unix(0, got), m.wall)
+		}
+		m.pass(60*step.Abs(), 0)
+		m.want(t, "afterwards", m.wall, 0)
+	}
+}
+
+func TestManyCorrectionsHoldNoTimeBack(t *testing.T) {
+	m := newMachineClocks()
+	began := m.wall
+	for range 101 {
+		m.pass(time.Hour, -time.Hour)
+		m.clock.Now()
+	}
+	m.want(t, "set back every hour", began.Add(100*time.Hour), 0)
+
+	m = newMachineClocks()
+	for range 100 {
+		m.pass(time.Minute, 50*time.Minute)
+		m.clock.Now()
+	}
+	m.want(t, "paused every minute", m.wall.Add(-time.Hour), 0)
+}
+
+func TestFirstSynchronization(t *testing.T) {
+	const days = 48 * time.Hour
+	for _, c := range []struct {
+		name                 string
+		uptime, behind, jump time.Duration
+		offset               time.Duration
+	}{
+		{"soon after the boot", time.Minute, 0, days, 0},
+		{"long after the boot", time.Hour, 0, days, days},
+		{"backwards", time.Minute, 0, -days, -days},
+		{"from before the last decision", time.Hour, days, 2 * days, 0},
+	} {
+		m := newMachineClocks()
+		m.boot = c.uptime
+		m.restart()
+		m.clock.Start(m.wall.Add(c.behind).UnixNano(), 0)
+		m.pass(time.Minute, c.jump)
+		m.want(t, c.name, m.wall.Add(-c.offset), c.offset)
+		m.pass(time.Hour, 3*days)
+		m.want(t, c.name+", and a later jump", m.wall.Add(-c.offset-3*days), c.offset+3*days)
+	}
+}
+
+func TestFailoverMakesNoStep(t *testing.T) {
+	for _, apart := range []time.Duration{-10 * time.Minute, 10 * time.Minute} {
+		m := newMachineClocks()
+		leader := m.wall.Add(apart)
+		m.clock.Align(leader.UnixNano())
+		m.clock.TakeOver(leader.Add(-time.Hour).UnixNano())
+		m.want(t, "aligned", leader, 0)
+		m.clock.TakeOver(leader.Add(time.Minute).UnixNano())
+		m.want(t, "behind the last decision", leader.Add(time.Minute), 0)
 	}
 }

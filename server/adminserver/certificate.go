@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"time"
 
 	"muster/admin"
 	"muster/internal/certificate"
@@ -22,7 +23,7 @@ func (p *remotePort) certificateOf(name, address string) certificate.Config {
 		Cert: config.Cert, Key: config.Key, Hosts: []string{name}, Listen: address,
 		Port:  "the portal's remote port",
 		Renew: `run "muster portal close" and "muster portal open"`, Log: server.Log, Notices: server.Notices,
-		Now: func() int64 { return server.Now().UnixNano() },
+		Now: server.Clock.Corrected,
 	}
 	uploaded := server.Path(uploadedFile)
 	if _, err := os.Stat(uploaded); err == nil {
@@ -53,7 +54,7 @@ func (p *remotePort) SetCertificate(text []byte) error {
 			return web.Refuse(http.StatusConflict, "conflict",
 				"the portal is not open to other computers; open it first, with the name that is in the certificate")
 		}
-		file, err := certificate.Checked(text, p.Name(), p.plane.server.Now())
+		file, err := certificate.Checked(text, p.Name(), time.Unix(0, p.plane.server.Clock.Corrected()))
 		if err != nil {
 			return web.Invalid("certificate", "%v", err)
 		}

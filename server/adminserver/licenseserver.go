@@ -75,6 +75,8 @@ func (s licenseServer) Now() int64 { return s.server.Clock.Now() }
 
 func (s licenseServer) ClockOffset() time.Duration { return s.server.Clock.Offset() }
 
+func (s licenseServer) ClockCorrection() time.Duration { return s.server.Clock.Correction() }
+
 func (s licenseServer) AcceptClock() int64 { return s.server.Clock.Accept() }
 
 func (s licenseServer) Sign(message []byte) []byte {

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"muster/engine/decider"
 	"muster/storage/cluster"
 )
 
@@ -60,7 +61,19 @@ func (r *Replica) maintainFollower(ctx context.Context, ask bool) {
 	if !known && ask && r.replacedBy.Load() == nil {
 		r.findStanding(ctx)
 	}
+	if known && ask {
+		r.alignClock(ctx, leader)
+	}
 	r.lookAtMain(ctx)
+}
+
+// alignClock takes over the leader's time [SEAT-7]. A late answer would be too inexact.
+func (r *Replica) alignClock(ctx context.Context, leader cluster.Peer) {
+	ctx, cancel := context.WithTimeout(ctx, decider.ClockStepMax/2)
+	defer cancel()
+	if info, ok := r.ask(ctx, leader); ok && info.Leads && ctx.Err() == nil {
+		r.server.Clock.Align(info.Time - int64(info.Correction))
+	}
 }
 
 func (r *Replica) maintainLeader(ctx context.Context, ask bool) error {
@@ -116,7 +129,7 @@ func (r *Replica) findDevices(ctx context.Context) (infos map[uint64]nodeInfo, e
 	var asking sync.WaitGroup
 	for _, peer := range members.Others(r.file.ID) {
 		asking.Go(func() {
-			began := r.server.Clock.Now()
+			began := r.server.Clock.Corrected()
 			info, ok := r.ask(ctx, peer)
 			if !ok {
 				return
@@ -124,7 +137,7 @@ func (r *Replica) findDevices(ctx context.Context) (infos map[uint64]nodeInfo, e
 			mu.Lock()
 			defer mu.Unlock()
 			infos[peer.ID] = info
-			ended := r.server.Clock.Now()
+			ended := r.server.Clock.Corrected()
 			apart, slowest = max(apart, time.Duration(info.Time-began-(ended-began)/2).Abs()), max(slowest, time.Duration(ended-began))
 		})
 	}

@@ -31,6 +31,8 @@ type nodeInfo struct {
 	Index    uint64          `json:"index"`           // of the last entry that its state has
 	DiskFree uint64          `json:"diskFree"`
 	DiskLow  bool            `json:"diskLow"`
+	// Correction is how much the time of its decisions is behind Time.
+	Correction time.Duration `json:"correction,omitempty"`
 	// Where it serves devices, see [cluster.Node].
 	Devices   string      `json:"devices"`
 	Posts     string      `json:"posts,omitempty"`
@@ -81,8 +83,8 @@ func (r *Replica) info() (i nodeInfo, ok bool) {
 		Outdated: outdated, Stuck: stuck, Reigns: reigns, Problems: ownProblems(n),
 		Unreached: r.connections.Unreached(), Copies: r.copies.at(n.Now()), Refusing: refusing(n.Secure),
 		others: others{append(slices.Clone(known.Peers), self), known.At}, Posts: posts, Devices: devicesAt(r.config.Listen, *r.address.Load(), n.Port.Addr()), Handshake: n.Identity.Public.HandshakeKey,
-		Version: build.Version(), Release: license.Today, Started: n.Started, Time: n.Clock.Now(), Leads: r.leads.Load(), Alone: member.Alone(), Index: n.Decider.Stats.Index.Load(),
-		DiskFree: n.Disk.Free.Load(), DiskLow: n.Disk.Low.Load(),
+		Version: build.Version(), Release: license.Today, Started: n.Started, Time: n.Clock.Corrected(), Leads: r.leads.Load(), Alone: member.Alone(), Index: n.Decider.Stats.Index.Load(),
+		DiskFree: n.Disk.Free.Load(), DiskLow: n.Disk.Low.Load(), Correction: n.Clock.Correction(),
 	}, true
 }
 
@@ -136,7 +138,7 @@ func (r *Replica) view(ctx context.Context) view {
 			case !members.Votes(n.ID):
 				s.Role = admin.NodeLearns
 			}
-			began := r.server.Clock.Now()
+			began := r.server.Clock.Corrected()
 			if n.ID == r.file.ID {
 				infos[i], s.Reachable = r.info()
 				infos[i].Problems = nil // this server's status has them
@@ -146,7 +148,7 @@ func (r *Replica) view(ctx context.Context) view {
 			if !s.Reachable {
 				return
 			}
-			now := r.server.Clock.Now()
+			now := r.server.Clock.Corrected()
 			s.Server, s.ForeignLicenses = infos[i].Server, infos[i].Foreign
 			s.Version, s.Started, s.DiskFree, s.DiskLow = infos[i].Version, infos[i].Started.UTC().Truncate(time.Second), infos[i].DiskFree, infos[i].DiskLow
 			s.ClockOffset = math.Round(float64(infos[i].Time-(began+(now-began)/2))/1e7) / 100

@@ -73,6 +73,9 @@ func showServer(t *table, v *admin.Server) {
 	t.row("version", v.Version)
 	t.row("started", v.Started)
 	t.row("time", v.Clock.Time)
+	if rest := v.Clock.CorrectionSeconds; rest != 0 {
+		t.row("clock correction", fmt.Sprintf("%+d s remain; the server follows the machine's clock gradually", rest))
+	}
 	t.row("devices at", v.DeviceAddress)
 	t.row("addresses in keys", v.Addresses.Addresses)
 	t.row("handshake key", v.HandshakeKey)
