@@ -92,7 +92,7 @@ const (
 // their indexes.
 func (c *Core) reusesRows() bool { return c.Agreed() >= reuseSince }
 
-// ReadBy is the first release that reads all that this one writes.
+// ReadBy is the first release that reads all that this one writes, apart from what [Core.Needs] covers.
 const ReadBy = license.Release3
 
 // Needs is the oldest release that serves this state as it is meant: with its settings, terms and loans.
@@ -104,6 +104,9 @@ func (c *Core) Needs() license.Release {
 	full := c.counters.rowsTaken() >= c.counters.limit || c.deviceTable.Rows() >= c.config.DevicesMax
 	if c.reusesRows() && (full || c.slotTable.Rows() > 0) {
 		needs = max(needs, reuseSince)
+	}
+	if c.HasPackedSlots() {
+		needs = max(needs, releaseOf(effSlotsPacked))
 	}
 	return max(needs, c.Edit.LicensesNeed())
 }
@@ -121,6 +124,8 @@ func releaseOf(kind uint8) license.Release {
 		return license.Release3
 	case effDisputed: // Release3 reads it, but writes effDisputedOld, whose records Core.exact would take for exact
 		return license.Release4
+	case effSlotsPacked:
+		return license.Release7
 	}
 	if kind <= effNoLabels {
 		return license.Release2 // the first one with clusters

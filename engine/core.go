@@ -102,6 +102,7 @@ func New(config Config) *Core {
 		c.config.DevicesMax = DevicesMax
 	}
 	c.counters.state, c.shares.state, c.records.state, c.ledger.state = &c.state, &c.state, &c.state, &c.state
+	c.slotIndex.state = &c.state
 	c.queues = queues{state: &c.state, key: &c.config.TokenKey}
 	c.loans = loans{state: &c.state, objects: &c.objects}
 	c.counters.limit, c.counters.oldLimit = cmp.Or(config.CountersMax, CounterRowsMax), CounterRowsMax
@@ -219,7 +220,7 @@ func (c *Core) derive() {
 	c.leavingSeats = nil
 	c.counters.indexCounters()
 	c.records.indexDetails()
-	c.indexSlots()
+	c.slotIndex.indexAll()
 	c.indexLabels()
 	c.indexDevices()
 	c.indexShares()

@@ -69,6 +69,7 @@
 //   - report.go, counters.go: a report, and where it counts
 //   - limits.go, retention.go, reuse.go, aging.go: which rows a full table reuses; history.go: what is missing then
 //   - seats.go, shares.go, expiries.go, slots.go, peaks.go: who holds seats, and what counts against the quota
+//   - slotrows.go, slotindex.go: in which slots each seat was counted
 //   - credit.go, pace.go, withdraw.go: uses that are set aside, above the ceiling, or rejected afterwards
 //   - queue.go, waiting.go, offers.go: the queues, what check-ins do with them, and the seats that are kept for waiters
 //   - surplus.go, ranking.go: the seats beyond a smaller limit; moves.go: seats that change their project

@@ -40,6 +40,7 @@ const (
 	effMachine     = 27 // on which machine a client is
 	effDisputed    = 28 // a report had counts above the ceiling
 	effWithdraw    = 29 // a report was rejected after it was counted
+	effSlotsPacked = 30 // two rows of a seat's slots were packed into one
 )
 
 // EntryKind is the journal entry kind of a batch of effects.
@@ -91,6 +92,8 @@ func newEffect(kind uint8) effect {
 		return &grantsEffect{}
 	case effSlotRow:
 		return &slotRowEffect{}
+	case effSlotsPacked:
+		return &slotsPackedEffect{}
 	case effSlotUse:
 		return &slotUseEffect{}
 	case effDayUse:

@@ -154,14 +154,34 @@ func (e *slotRowEffect) read(r *reader) {
 }
 
 func (e *slotRowEffect) apply(c *Core) {
-	r := (*slotRow)(c.slotTable.Edit(e.row, c.index))
-	to := slotRow{owner: uint32(e.owner), item: e.item, bucket: e.bucket}
-	if c.derived {
-		c.slotIndex.remove(r)
-		c.slotIndex.add(&to, e.row)
-	}
-	*r = to
+	c.slotIndex.set(e.row, slotRow{owner: uint32(e.owner), item: e.item, bucket: e.bucket})
 }
+
+// slotsPackedEffect gives a row the packed slots of two.
+type slotsPackedEffect struct {
+	row    uint32
+	packed slotRow
+}
+
+func (e *slotsPackedEffect) append(b []byte) []byte {
+	b = append(b, effSlotsPacked)
+	for _, v := range [...]uint32{e.row, e.packed.owner, e.packed.item, e.packed.bucket, e.packed.span} {
+		b = le.AppendUint32(b, v)
+	}
+	for _, word := range e.packed.bits {
+		b = le.AppendUint64(b, word)
+	}
+	return b
+}
+
+func (e *slotsPackedEffect) read(r *reader) {
+	*e = slotsPackedEffect{r.u32(), slotRow{owner: r.u32(), item: r.u32(), bucket: r.u32(), span: r.u32()}}
+	for i := range e.packed.bits {
+		e.packed.bits[i] = r.u64()
+	}
+}
+
+func (e *slotsPackedEffect) apply(c *Core) { c.slotIndex.set(e.row, e.packed) }
 
 // slotUseEffect counts a seat in a slot [SLOT-1].
 type slotUseEffect struct {
@@ -205,8 +225,7 @@ func (e *slotUseEffect) find(c *Core) {
 
 func (e *slotUseEffect) apply(c *Core) {
 	r := (*slotRow)(c.slotTable.Edit(e.row, c.index))
-	bit := e.slot % slotsPerRow
-	r.bits[bit/64] |= 1 << (bit % 64)
+	r.bits.set(e.slot % slotsPerRow)
 	c.add(e.inBoth, uint64(e.weight))
 	c.add(e.inItem, uint64(e.weight))
 	c.add(e.budget, uint64(e.overuse))

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
+	"reflect"
 	"slices"
 	"testing"
 	"time"
@@ -18,7 +19,7 @@ type followed struct {
 	Counters counterIndex
 	Aged     []map[uint32]uint32 // rows by bucket
 	Totals   map[Scope][]uint32
-	Slots    map[slotKey]uint32
+	Slots    []any
 	Labels   map[uint32]uint32
 	Credits  map[uint32]uint32
 	Rings    map[ringKey]ring
@@ -37,7 +38,7 @@ type followedShare struct{ held, uses uint64 }
 func (c *Core) followed(t *testing.T) followed {
 	t.Helper()
 	f := followed{
-		Clients: map[[16]byte]uint32{}, Counters: c.counters.keys.rows, Totals: map[Scope][]uint32{}, Slots: c.slotIndex.rows, Labels: c.labelRows, Credits: c.creditIndex.first,
+		Clients: map[[16]byte]uint32{}, Counters: c.counters.keys.rows, Totals: map[Scope][]uint32{}, Slots: []any{c.slotIndex.newest, c.slotIndex.older, c.slotIndex.ending}, Labels: c.labelRows, Credits: c.creditIndex.first,
 		Rings: map[ringKey]ring{},
 	}
 	for n := range c.deviceTable.Rows() {
@@ -51,7 +52,7 @@ func (c *Core) followed(t *testing.T) followed {
 	if int(c.Clients()) != len(f.Clients) {
 		t.Fatalf("%d clients are indexed, there are %d", c.Clients(), len(f.Clients))
 	}
-	for _, a := range slices.Concat(c.counters.keys.aged[:], c.records.rings.pages[:], []aging{c.slotIndex.aged}) {
+	for _, a := range slices.Concat(c.counters.keys.aged[:], c.records.rings.pages[:]) {
 		live := map[uint32]uint32{}
 		for _, b := range a.buckets {
 			live[b.number] = b.live
@@ -161,7 +162,7 @@ func mustFollow(t *testing.T, when string, want, got followed) {
 	check("days", maps.Equal(want.Counters.days, got.Counters.days), want.Counters.days, got.Counters.days)
 	check("aged rows", fmt.Sprint(want.Aged) == fmt.Sprint(got.Aged), want.Aged, got.Aged)
 	check("totals", maps.EqualFunc(want.Totals, got.Totals, slices.Equal), want.Totals, got.Totals)
-	check("slots", maps.Equal(want.Slots, got.Slots), want.Slots, got.Slots)
+	check("slots", reflect.DeepEqual(want.Slots, got.Slots), want.Slots, got.Slots)
 	check("labels", maps.Equal(want.Labels, got.Labels), want.Labels, got.Labels)
 	check("credits", maps.Equal(want.Credits, got.Credits), want.Credits, got.Credits)
 	check("rings", maps.Equal(want.Rings, got.Rings), want.Rings, got.Rings)

@@ -68,9 +68,7 @@ func (c *Core) yieldsSeat(p *catalog.Project, item *catalog.Item, uuid [16]byte)
 func (c *Core) usedSince(key seatKey, first uint32) (used bool) {
 	seats := c.clientSeats(&key.uuid)
 	seats.each(func(at place, st *seat) bool {
-		for slot := first; st.item == key.item && slot <= c.slot() && !used; slot++ {
-			used = c.usedInSlot(at, key.item, slot)
-		}
+		used = st.item == key.item && c.usedIn(at, key.item, slotRun{first, c.slot() + 1})
 		return !used
 	})
 	return used

@@ -60,7 +60,7 @@ type Limit struct {
 
 // Limits lists the tables that all projects share. It runs in the decider.
 func (c *Core) Limits() []Limit {
-	slots := c.slotTable.Rows() - c.slotIndex.aged.before(c.firstSlotBucket())
+	slots := c.slotTable.Rows() - c.slotIndex.expired()
 	places := uint64(max(c.config.DevicesMax, c.deviceTable.Rows())) + seatsPerRow*uint64(c.seatTable.Rows())
 	return []Limit{
 		{"devices", uint64(c.streamsInUse()), uint64(c.config.DevicesMax)},

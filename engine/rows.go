@@ -114,17 +114,17 @@ type counterRow struct {
 const counterValues = 6
 
 // slotRow remembers in which slots a seat was counted, for items that count
-// devices or instances a slot: a late report must not count one twice.
+// devices or instances a slot. See slotrows.go.
 type slotRow struct {
 	owner  uint32 // place of the seat
 	item   uint32 // of the seat then; the place may have gone to another item
-	bucket uint32 // slot / slotsPerRow
-	_      uint32
-	bits   [slotsPerRow / 64]uint64
+	bucket uint32 // slot / slotsPerRow; of a packed row, the last one
+	span   uint32 // buckets of a packed row; 0: it is a bitmap
+	bits   slotBits
 }
 
-// slotsPerRow is how many slots a row remembers, somewhat over 19 hours; the
-// rows of a seat are used again in a circle that is longer than 30 days [SLOT-1].
+// slotsPerRow is how many slots a bucket has, somewhat over 19 hours; the
+// bitmaps of a seat are used again in a circle that is longer than 30 days [SLOT-1].
 const (
 	slotsPerRow    = 384
 	slotRowsCircle = LateSeconds/180/slotsPerRow + 2

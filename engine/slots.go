@@ -7,52 +7,6 @@ import (
 	"muster/protocol"
 )
 
-// slotKey finds a row of a seat's slots. Buckets share a row in a circle.
-type slotKey struct {
-	owner  place
-	bucket uint32 // modulo slotRowsCircle
-}
-
-// slotIndex finds the rows of slots. Each is needed as long as a late report can name its slots, so none is given up
-// earlier.
-type slotIndex struct {
-	rows map[slotKey]uint32
-	aged aging
-}
-
-func (r *slotRow) key() slotKey { return slotKey{place(r.owner), r.bucket % slotRowsCircle} }
-
-func (x *slotIndex) add(r *slotRow, row uint32) {
-	x.rows[r.key()] = row
-	x.aged.add(r.bucket, row)
-}
-
-func (x *slotIndex) remove(r *slotRow) {
-	if r.item != 0 {
-		delete(x.rows, r.key())
-		x.aged.remove(r.bucket)
-	}
-}
-
-func (c *Core) indexSlots() {
-	c.slotIndex = slotIndex{rows: make(map[slotKey]uint32, c.slotTable.Rows())}
-	for n := range c.slotTable.Rows() {
-		c.slotIndex.add(c.slotRow(n), n)
-	}
-}
-
-// firstSlotBucket is that of the oldest slot that a report can name.
-func (s *state) firstSlotBucket() uint32 { return Slot.At(max(0, s.now-LateSeconds)) / slotsPerRow }
-
-// nextSlotRow is a row whose time is over, else a new one.
-func (c *Core) nextSlotRow() uint32 {
-	fits := func(row, bucket uint32) bool { return c.slotRow(row).bucket == bucket }
-	if row, ok := c.slotIndex.aged.oldest(c.firstSlotBucket(), fits); ok && c.reusesRows() {
-		return row
-	}
-	return c.slotTable.Rows()
-}
-
 // weight is what a seat counts for in a slot, and while it is held: its
 // instances, or one.
 func (s *seat) weight() uint32 { return max(1, s.instances()) }
@@ -113,7 +67,7 @@ func (c *Core) countSlots(item *catalog.Item, at place, st *seat, uuid *[16]byte
 			continue
 		}
 		e := slotUseEffect{
-			row: c.slotsOf(at, st.item, slot/slotsPerRow), slot: slot,
+			row: c.bitmapOf(at, st.item, slot/slotsPerRow), slot: slot,
 			project: uint32(st.project), item: st.item, weight: st.weight(),
 		}
 		e.scope = c.firstIn(uuid, st, func(p place, other *seat) bool { return c.usedInSlot(p, st.item, slot) })
@@ -165,30 +119,4 @@ func (c *Core) countStrictSlot(item *catalog.Item, e slotUseEffect) {
 func (c *counters) inSlot(project, item, slot uint32) uint64 {
 	k, at := seriesKey(project, item, 0, Concurrency, Slot, slot)
 	return c.value(k, int(at))
-}
-
-// usedInSlot says whether a place on an item was counted in a slot.
-func (c *Core) usedInSlot(at place, item, slot uint32) bool {
-	row, ok := c.slotIndex.rows[slotKey{at, slot / slotsPerRow % slotRowsCircle}]
-	if !ok {
-		return false
-	}
-	r, bit := c.slotRow(row), slot%slotsPerRow
-	return r.item == item && r.bucket == slot/slotsPerRow && r.bits[bit/64]>>(bit%64)&1 != 0
-}
-
-// slotsOf finds the row that remembers a bucket of a seat's slots, or begins it.
-func (c *Core) slotsOf(owner place, item, bucket uint32) uint32 {
-	row, ok := c.slotIndex.rows[slotKey{owner, bucket % slotRowsCircle}]
-	if ok {
-		if r := c.slotRow(row); r.item == item && r.bucket == bucket {
-			return row
-		}
-	} else {
-		row = c.nextSlotRow()
-	}
-	e := slotRowEffect{row: row, owner: owner, item: item, bucket: bucket}
-	c.body = e.append(c.body)
-	e.apply(c)
-	return row
 }

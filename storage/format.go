@@ -11,16 +11,20 @@ import (
 // The newest formats of the data directory. A newer one is refused before anything in the directory is read. Whatever a
 // released muster would refuse or misread gets a new number, so that the older program reports a newer format.
 const (
-	formatSingle     = 8
-	formatReplicated = 11
+	formatSingle     = 12
+	formatReplicated = 14
 )
+
+// formatUnpacked is that of a cluster's node in 1.0.0 and 1.1.0.
+const formatUnpacked = 11
 
 // replicatedIn has all formats, and says whether the journal of each holds the log of a cluster's node. The numbers'
 // digits differ in two bits at least, so a flipped bit is never another format.
 var replicatedIn = map[int]bool{
 	1: false, 2: true, // the state is one store
 	4: false, 7: true, // the state has [Generations]
-	formatSingle: false, formatReplicated: true, // it may hold loans, device licenses and the terms of 0.3.0
+	8: false, formatUnpacked: true, // it may hold loans, device licenses and the terms of 0.3.0
+	formatSingle: false, formatReplicated: true, // it may hold packed rows of slots
 }
 
 // formatLine is the content of DATA/FORMAT.

@@ -198,7 +198,7 @@ func TestFormatGate(t *testing.T) {
 			t.Errorf("%q: something in the directory was changed", content)
 		}
 	}
-	refused([]byte("muster data directory, format 12\n"), "is of format 12, this muster reads up to 11: start the version that wrote it, or a newer one")
+	refused([]byte("muster data directory, format 17\n"), "is of format 17, this muster reads up to 14: start the version that wrote it, or a newer one")
 	refused([]byte("muster data directory, format 100\n"), "is of format 100")
 	for _, garbage := range []string{"", "1", "muster data directory, format 0\n", "muster data directory, format 3\n", "muster data directory, format -1\n", "muster data directory, format 1", string(good) + string(good)} {
 		refused([]byte(garbage), "no muster has written")

@@ -25,17 +25,19 @@ var modules = []string{"1D", "QR", "PDF417", "Aztec"}
 type offer struct {
 	way   license.ChargeWay
 	quota string
-	every string
+	term  license.Field // a further one, if it has a name
 }
 
 var (
-	scans    = offer{license.Scan, "1000000000000", ""}
-	seats    = offer{license.DeviceYearly, "1000000", ""}
-	floating = offer{license.ConcurrentDevice, "1000000", ""}
+	scans    = offer{way: license.Scan, quota: "1000000000000"}
+	seats    = offer{way: license.DeviceYearly, quota: "1000000"}
+	floating = offer{license.ConcurrentDevice, "1000000", license.Field{Name: "OveruseBudget", Value: "0"}}
 
 	// offers go to the customers in turn.
-	offers = []offer{{license.Scan, "100000", ""}, {license.DeviceYearly, "10", ""},
-		{license.Scan, "10000", "month"}, {license.ConcurrentDevice, "10", ""}}
+	offers = []offer{
+		{way: license.Scan, quota: "100000"}, {way: license.DeviceYearly, quota: "10"},
+		{license.Scan, "10000", license.Field{Name: "Every", Value: "month"}}, {way: license.ConcurrentDevice, quota: "10"},
+	}
 )
 
 func offerOf(customer int) offer { return offers[customer%len(offers)] }
@@ -68,8 +70,8 @@ func (v *vendor) issue(customer int, o offer) ([]byte, error) {
 		{Name: "Start", Value: v.start.UTC().Format(time.DateOnly)},
 		{Name: "Expiry", Value: time.Now().AddDate(0, 0, 2+customer%365).Format(time.DateOnly)},
 	}
-	if o.every != "" {
-		item = append(item, license.Field{Name: "Every", Value: o.every})
+	if o.term.Name != "" {
+		item = append(item, o.term)
 	}
 	file, err := license.Draft(header, [][]license.Field{item}, v.start.Unix())
 	if err != nil {

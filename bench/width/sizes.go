@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"runtime"
 	"time"
 
@@ -23,20 +24,41 @@ type size struct {
 	every   time.Duration // between two reports
 	hours   int           // of work on each day
 	days    []int         // after which the memory is printed
+	// uses says which slots since the last report had a use; nil: only the present one.
+	uses func() bool
 }
 
 // projectDays are the ends of the retention of slots and of hours, and one year more.
 var projectDays = []int{35, 400, 765}
 
 var sizes = []size{
-	{"a device that counts scans", scans, 100_000, 0, day, 24, []int{2}},
-	{"a device with a seat", seats, 100_000, 0, day, 24, []int{2}},
-	{"a floating device", floating, 10_000, 0, 8 * time.Hour, 24, []int{40}},
-	{"a project with scans of 1 module, 8 hours a day", scans, 0, 50, 5 * slot, 8, projectDays},
-	{"a project with scans of 1 module, all day", scans, 0, 50, 5 * slot, 24, projectDays},
-	{"a project with floating seats, all day", floating, 0, 50, 5 * slot, 24, projectDays},
-	{"a project with device seats, one report a day", seats, 0, 50, day, 24, projectDays},
-	{"a server with one device that reports each minute", scans, 1, 0, time.Minute, 24, []int{400, 765}},
+	{"a device that counts scans", scans, 100_000, 0, day, 24, []int{2}, nil},
+	{"a device with a seat", seats, 100_000, 0, day, 24, []int{2}, nil},
+	{"a floating device", floating, 10_000, 0, 8 * time.Hour, 24, []int{40}, nil},
+	{"a floating device, in every slot of 8 hours a day", floating, 10_000, 0, time.Hour, 8, []int{40}, chance(1)},
+	{"a floating device, in 9 of 10 such slots", floating, 10_000, 0, time.Hour, 8, []int{40}, chance(0.9)},
+	{"a floating device, in half of such slots", floating, 10_000, 0, time.Hour, 8, []int{40}, chance(0.5)},
+	{"a project with scans of 1 module, 8 hours a day", scans, 0, 50, 5 * slot, 8, projectDays, nil},
+	{"a project with scans of 1 module, all day", scans, 0, 50, 5 * slot, 24, projectDays, nil},
+	{"a project with floating seats, all day", floating, 0, 50, 5 * slot, 24, projectDays, nil},
+	{"a project with device seats, one report a day", seats, 0, 50, day, 24, projectDays, nil},
+	{"a server with one device that reports each minute", scans, 1, 0, time.Minute, 24, []int{400, 765}, nil},
+}
+
+// chance draws the same sequence in each run.
+func chance(p float64) func() bool {
+	random := rand.New(rand.NewPCG(1, 1))
+	return func() bool { return random.Float64() < p }
+}
+
+// lines are those of a report.
+func (s size) lines(now time.Time) (lines []protocol.Line) {
+	for ago := s.every - slot; s.uses != nil && ago > 0; ago -= slot {
+		if s.uses() {
+			lines = append(lines, linesAt(now.Add(-ago), 1)...)
+		}
+	}
+	return append(lines, linesAt(now, 1)...)
 }
 
 // Sizes prints the memory of a core's tables and indexes for each device or project, after at most so many days.
@@ -81,9 +103,9 @@ func (s size) workUntil(ctx context.Context, b *bareCore, devices []device, end 
 		case b.now.Hour() >= s.hours || !b.now.Truncate(s.every).Equal(b.now):
 			err = b.do(func(*engine.Core) error { return nil })
 		case b.now.Minute() == 0:
-			err = errors.Join(work(b.do, devices, linesAt(b.now, 1)), ctx.Err())
+			err = errors.Join(work(b.do, devices, s.lines(b.now)), ctx.Err())
 		default:
-			err = send(b.do, devices, linesAt(b.now, 1))
+			err = send(b.do, devices, s.lines(b.now))
 		}
 	}
 	return err
