@@ -101,8 +101,8 @@ func TestConcurrentDeviceStrictMode(t *testing.T) { // [CDEV-3] [GRANT-1]
 	b.tick(time.Hour) // the lax grants are over
 	for _, d := range devices[:2] {
 		g := d.mustCheckIn()
-		if end := int64(b.slot()+2) * protocol.SlotSeconds; g.ActiveUntil != end {
-			t.Errorf("strict grant until %d, want the end of the next slot, %d", g.ActiveUntil, end)
+		if end := strictEnd(b.now.Unix(), &d.uuid); g.ActiveUntil != end {
+			t.Errorf("strict grant until %d, want %d", g.ActiveUntil, end)
 		}
 	}
 	devices[2].refused(want("DBR"), protocol.LimitExceeded)

@@ -253,7 +253,7 @@ func (c *Core) takeSeat(d *Decision, p *catalog.Project, m match, proven bool) (
 		}
 		c.shareInstances(&seats, at, &st)
 	}
-	until := cmp.Or(m.loan.until(), c.activeUntil(m.item))
+	until := cmp.Or(m.loan.until(), c.activeUntil(m.item, uuid))
 	if m.holds {
 		until = max(until, c.keptUntil(m.item, held), lent.licensed)
 		if m.loan.borrowed != 0 && lent.licensed == 0 {
@@ -329,7 +329,7 @@ func (c *Core) grant(d *Decision, p *catalog.Project, item *catalog.Item, row ui
 		g.Machine = d.Request.CheckIn.Machine
 	}
 	if l := c.loanOf(&d.Request.UUID, item.Ordinal); l != (loan{}) {
-		l.fitGrant(&g, c.activeUntil(item))
+		l.fitGrant(&g, c.activeUntil(item, &d.Request.UUID))
 		if l.borrowed != 0 {
 			c.noteBorrower(d, item.Ordinal, row+1)
 		}

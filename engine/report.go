@@ -272,7 +272,7 @@ func (r *renewal) until(c *Core, item, project uint32) uint32 {
 	*r = renewal{c.catalog, c.now, item, project, 0}
 	i, p := c.catalog.ItemAt(item), c.catalog.ProjectAt(project)
 	if i != nil && i.ChargeWay.Period() > 0 && i.Validity(c.now) == protocol.OK && p != nil && !p.Disabled {
-		r.end = c.activeUntil(i)
+		r.end = c.spanEnd(i)
 	}
 	return r.end
 }
@@ -285,19 +285,6 @@ func (c *Core) blocked(d *Decision) bool {
 		row = cl.row
 	}
 	return row.flags&flagBlocked != 0
-}
-
-// activeUntil is until when an authorization or use now keeps a seat, and how
-// long its grant lasts offline [DEV-1], [GRANT-1].
-func (c *Core) activeUntil(item *catalog.Item) uint32 {
-	until := c.now + item.Span
-	if c.strict(item) { // the current and the next slot
-		until = int64(c.slot()+2) * protocol.SlotSeconds
-	}
-	if most := c.config.LeaseMaxSeconds; most > 0 && (item.ChargeWay.BySlot() || item.ChargeWay == license.Server) {
-		until = min(until, c.now+most)
-	}
-	return uint32(min(until, item.GrantsEnd(c.now)))
 }
 
 // reportEffect says that a report counted: the step of its stream, its seat after it, and

@@ -3,6 +3,7 @@ package engine
 import (
 	"muster/engine/catalog"
 	"muster/internal/calendar"
+	"muster/license"
 	"muster/protocol"
 )
 
@@ -224,6 +225,31 @@ func (s *seat) grantEnd() uint32 {
 		return s.activeUntil
 	}
 	return min(s.activeUntil, (uint32(s.detail)+1)*calendar.DaySeconds)
+}
+
+// activeUntil is until when an authorization now keeps a client's seat, and how long its grant lasts offline [GRANT-1].
+func (c *Core) activeUntil(item *catalog.Item, uuid *[16]byte) uint32 {
+	until := int64(c.spanEnd(item))
+	if c.strict(item) {
+		until = min(until, strictEnd(c.now, uuid))
+	}
+	if most := c.config.LeaseMaxSeconds; most > 0 && (item.ChargeWay.BySlot() || item.ChargeWay == license.Server) {
+		until = min(until, c.now+most)
+	}
+	return uint32(until)
+}
+
+// spanEnd is the end of an item's active time, counted from now [DEV-1].
+func (c *Core) spanEnd(item *catalog.Item) uint32 {
+	return uint32(min(c.now+item.Span, item.GrantsEnd(c.now)))
+}
+
+// strictEnd is the end of a strict grant, after three to six minutes [CDEV-3]. A client's grants always end in the same
+// second of a slot, which follows from its UUID. So a fleet's renewals are spread evenly, also after it has come back
+// together from an outage. With a fixed length, it would stay together.
+func strictEnd(now int64, uuid *[16]byte) int64 {
+	shift := int64((le.Uint64(uuid[:8]) ^ le.Uint64(uuid[8:])) % protocol.SlotSeconds)
+	return now - (now-shift)%protocol.SlotSeconds + 2*protocol.SlotSeconds
 }
 
 // grantUntil is when a grant that is given now for a seat ends: with the seat, or

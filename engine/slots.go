@@ -99,7 +99,11 @@ func (c *Core) countStrictSlot(item *catalog.Item, e slotUseEffect) {
 		hour := Hour.At(int64(e.slot) * protocol.SlotSeconds)
 		c.raise(project, e.item, hour, uint64(e.weight))
 		k, at := seriesKey(project, e.item, 0, Concurrency, Hour, hour)
-		left := quota.Above(c.counters.value(k, int(at)), c.counters.inSlot(project, e.item, e.slot))
+		most := c.counters.value(k, int(at))
+		if item.OveruseSlots() > 0 { // the peak may be from before the budget was spent
+			most = min(most, item.Quota)
+		}
+		left := quota.Above(most, c.counters.inSlot(project, e.item, e.slot))
 		if left > 0 {
 			c.countCell(c.counters.series(project, e.item, 0, Concurrency, Slot, e.slot), min(left, uint64(e.weight)))
 		}

@@ -224,10 +224,11 @@ func (i *naiveItem) span() int64 {
 	return cmp.Or(i.period(), i.offline)
 }
 
-func (m *naive) until(i *naiveItem) int64 {
+func (m *naive) until(i *naiveItem, client int) int64 {
 	end, span := m.end(i), i.span()
 	if m.strict(i) {
-		return min((m.now/180+2)*180, end)
+		shift := int64(uint64(client+1) << 56 % 180) // the last byte is all that its UUID has
+		return min(((m.now-shift)/180+2)*180+shift, end)
 	}
 	return min(m.now+span, end)
 }
@@ -296,7 +297,7 @@ func (m *naive) checkIn(client int, stream uint32, machine uint64, strange bool,
 		m.vacate(v.former.client, i, true)
 		v.former = nil
 	}
-	until := m.until(i)
+	until := m.until(i, client)
 	if m.ask.borrow != 0 {
 		until = min(m.ask.borrow, m.end(i))
 	}
@@ -314,7 +315,7 @@ func (m *naive) checkIn(client int, stream uint32, machine uint64, strange bool,
 			m.countLent()
 		}
 		if s.licensed > m.now { // that is no reason for a longer grant
-			v.until = min(v.until, max(m.until(i), s.borrowed))
+			v.until = min(v.until, max(m.until(i, client), s.borrowed))
 		}
 		v.borrowed = v.until <= s.borrowed
 	}
@@ -542,7 +543,7 @@ func (m *naive) report(client int, stream uint32, project, item string, lines []
 	}
 	s := m.seats[naiveKey{client, item, ""}]
 	if s != nil && s.until > m.now && !s.leaving && !s.surplus && !s.dismissed && i.period() > 0 && m.state(i) == protocol.OK && !m.blocked[client] && !m.projects[s.project].disabled {
-		s.until = max(s.until, m.until(i))
+		s.until = max(s.until, m.until(i, client))
 	}
 	for _, l := range m.dated(i, stream, project, lines) {
 		m.line(i, client, project, s, l)
@@ -605,7 +606,11 @@ func (m *naive) countSlot(i *naiveItem, client int, project string, s *naiveSeat
 		if !overused && !m.overusing(i) {
 			m.peak(i, "")
 			m.peak(i, project)
-			m.slots[k][client] = min(s.n, m.raise(i, scope, slot*180, s.n)-before)
+			most := m.raise(i, scope, slot*180, s.n)
+			if i.budget > 0 {
+				most = max(before, min(most, i.quota))
+			}
+			m.slots[k][client] = min(s.n, most-before)
 			continue
 		}
 		m.slots[k][client] = s.n

@@ -258,7 +258,7 @@ func (m *naive) license(l naiveLicense) bool {
 		m.countLent()
 		return true
 	}
-	m.take(l.client, l.machine, false, l.project, i, l.n, m.until(i))
+	m.take(l.client, l.machine, false, l.project, i, l.n, m.until(i, l.client))
 	m.uses[i.name] += l.uses
 	m.usesIn[naiveKey{item: i.name, project: l.project}] += l.uses
 	m.by[naiveCount{"uses", l.project, i.name, m.dayOfUses(l)}] += l.uses

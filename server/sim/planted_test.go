@@ -142,7 +142,7 @@ var latePlants = []plant{
 		"35 * oneDay, 35 * oneDay}", "35 * oneDay, oneDay}",
 	},
 	{
-		"a row of slots is reused while reports can name it", "engine/slots.go",
+		"a row of slots is reused while reports can name it", "engine/slotindex.go",
 		"max(0, s.now-LateSeconds)", "s.now+86400",
 	},
 	{

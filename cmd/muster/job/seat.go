@@ -167,13 +167,7 @@ func (s *seat) hold(lost func(reason error)) (stop func()) {
 	count := s.slotCounter()
 	count()
 	working.Go(func() { s.spool.Run(ctx, s.warnOfNew()) })
-	working.Go(func() {
-		every(ctx, look, func() {
-			if count() {
-				_ = s.spool.Send(ctx) // Run tries again, and reports what fails
-			}
-		})
-	})
+	working.Go(func() { every(ctx, look, count) })
 	working.Go(func() { s.watch(ctx, lost) })
 	return func() {
 		cancel()
@@ -181,17 +175,17 @@ func (s *seat) hold(lost func(reason error)) (stop func()) {
 	}
 }
 
-// slotCounter counts one use in each slot, and says whether it did. Reports and the rule for idle seats go by that.
-func (s *seat) slotCounter() func() bool {
+// slotCounter counts one use in each slot. Reports and the rule for idle seats go by that. The background work sends
+// the use with its next round, since all jobs would otherwise report in a slot's first second.
+func (s *seat) slotCounter() func() {
 	counted := int64(0)
-	return func() bool {
+	return func() {
 		slot := s.spool.Now().Unix() / protocol.SlotSeconds
 		if slot == counted || !s.spool.Valid() || !takesSeat(s.spool.Grant()) {
-			return false
+			return
 		}
 		counted = slot
 		s.warn(s.spool.Add("", 1))
-		return true
 	}
 }
 

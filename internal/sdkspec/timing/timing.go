@@ -40,8 +40,8 @@ const (
 	// Leap is the longest step of a device's time that a newer device license does not take back [CLI-11].
 	Leap = 7 * 24 * time.Hour
 
-	// RenewalLead is how long before a grant's end its renewals begin at the latest. It is one slot: a strict grant
-	// ends with the next slot, so an earlier renewal would bring the same end.
+	// RenewalLead is how long before a grant's end its renewals begin at the latest. It is one slot: the end of a
+	// strict grant moves in steps of a slot, so an earlier renewal would bring the same end.
 	RenewalLead = 3 * time.Minute
 	// RenewalMargin is what a grant has left at its renewal, at least: an outage of two minutes, a request that was
 	// lost just before the server's return, a pause, and the next request [SEAT-4].

@@ -33,8 +33,8 @@ export const PORTAL_IDLE_MS = 3600000;
 /** This is the longest step of a device's time that a newer device license does not take back [CLI-11]. */
 export const LEAP_MS = 604800000;
 /**
- * This is how long before a grant's end its renewals begin at the latest. It is one slot: a strict grant
- * ends with the next slot, so an earlier renewal would bring the same end.
+ * This is how long before a grant's end its renewals begin at the latest. It is one slot: the end of a
+ * strict grant moves in steps of a slot, so an earlier renewal would bring the same end.
  */
 export const RENEWAL_LEAD_MS = 180000;
 /**

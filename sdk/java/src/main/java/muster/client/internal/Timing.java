@@ -36,8 +36,8 @@ public final class Timing {
   /** This is the longest step of a device's time that a newer device license does not take back [CLI-11]. */
   public static final long LEAP_MILLIS = 604800000;
   /**
-   * This is how long before a grant's end its renewals begin at the latest. It is one slot: a strict grant
-   * ends with the next slot, so an earlier renewal would bring the same end.
+   * This is how long before a grant's end its renewals begin at the latest. It is one slot: the end of a
+   * strict grant moves in steps of a slot, so an earlier renewal would bring the same end.
    */
   public static final long RENEWAL_LEAD_MILLIS = 180000;
   /**
