@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"muster/internal/sdkspec/timing"
 	"muster/protocol"
 )
 
@@ -28,11 +29,13 @@ const (
 //	connecting  it has no timer; if the connection fails: pausing
 //	pausing     the next round begins
 //
-// A request that does not go by datagram begins each round with the connection.
+// A request that does not go by datagram begins each round with the connection. Under [Load.ByGrants], so does one
+// that has fallen back, as in the SDKs.
 type exchange struct {
 	device     int
 	request    protocol.Request
 	byDatagram bool
+	until      uint32 // the end of the device's grant, if it follows that; else 0
 	state      exchangeState
 	began      time.Time     // the present round
 	backoff    time.Duration // before the present round
@@ -71,7 +74,7 @@ func (s *separate) poolOf(e *exchange) *pool {
 func (s *separate) beginRound(e *exchange, now time.Time) {
 	e.began = now
 	switch kept := s.kept[e.device]; {
-	case e.byDatagram:
+	case e.byDatagram && !(e.fellBack && e.until != 0):
 		s.appendDatagram(e.device, e.request, now)
 		s.timers.set(e, sentOnce, now.Add(resendTime+rand.N(resendTime/4)))
 	case kept != nil:
@@ -156,7 +159,11 @@ func (s *separate) pause(e *exchange, now time.Time) {
 		return
 	}
 	e.backoff = min(max(2*e.backoff, backoffFirst), backoffMax)
-	s.timers.set(e, pausing, now.Add(e.backoff+rand.N(e.backoff/2)))
+	wait := e.backoff + rand.N(e.backoff/2)
+	if e.until != 0 {
+		wait = min(wait, timing.RetryLimit(time.Unix(int64(e.until), 0).Sub(now)))
+	}
+	s.timers.set(e, pausing, now.Add(wait))
 }
 
 // answerTo returns the kind of the message in an opened reply, and whether that answers the exchange.

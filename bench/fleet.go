@@ -388,6 +388,7 @@ func (f *Fleet) collect() {
 type device struct {
 	uuid   protocol.UUID
 	stream uint32
+	until  uint32 // under [Load.ByGrants]: the end of its grant, unix seconds
 	token  uint64
 	seq    uint32
 	item   uint32

@@ -35,6 +35,9 @@ type gateway struct {
 	moved   bool      // another node serves devices
 	items   map[uint32]*ToldItem
 
+	appointments appointments // under [Load.ByGrants]
+	lapses       int          // likewise
+
 	visit   func(*protocol.Answer) // g.visited: made once
 	came    time.Time              // the record of answers that is read
 	due     time.Time              // when its last requests were
@@ -51,6 +54,7 @@ type flight struct {
 	lines   []protocol.Line
 	awaits  uint32 // the answer to this request; landed: none
 	device  int
+	until   uint32    // of the device when it made the request
 	seated  bool      // the device had a seat when it made the request
 	due     time.Time // when it was to be sent: latency counts from here
 	sent    time.Time // when it was, or is to be again
@@ -210,12 +214,13 @@ func (g *gateway) flight(id uint32) *flight {
 // flightNumber is the index in flights of a request.
 func (g *gateway) flightNumber(id uint32) uint32 { return id & (g.flightsMax - 1) }
 
-// addFlight makes one more free flight, if the load's bounds allow it.
-func (g *gateway) addFlight() {
-	if g.fleet.load.Depth == 0 && len(g.flights) < min(int(g.flightsMax), len(g.devices)) {
+// hasFlight says whether a flight is free. It adds one if the load's bounds allow it.
+func (g *gateway) hasFlight() bool {
+	if len(g.free) == 0 && g.fleet.load.Depth == 0 && len(g.flights) < min(int(g.flightsMax), len(g.devices)) {
 		g.free = append(g.free, uint32(len(g.flights)))
 		g.flights = append(g.flights, flight{awaits: landed})
 	}
+	return len(g.free) > 0
 }
 
 // later schedules a request to be sent again.
@@ -228,22 +233,24 @@ func (g *gateway) later(f *flight, at time.Time) {
 // request makes a fresh request of the next device that has none outstanding;
 // nil if there is none.
 func (g *gateway) request(due, now time.Time, draw func() act) *protocol.Request {
-	if len(g.free) == 0 {
-		g.addFlight()
-	}
-	if len(g.free) == 0 {
+	if !g.hasFlight() {
 		return nil
 	}
 	d := g.idleDevice()
 	if d < 0 {
 		return nil
 	}
+	return g.requestOf(d, due, now, draw())
+}
+
+// requestOf makes a request of a device, in a free flight.
+func (g *gateway) requestOf(d int, due, now time.Time, a act) *protocol.Request {
 	id := g.free[len(g.free)-1]
 	g.free = g.free[:len(g.free)-1]
 	f := &g.flights[id]
 	f.device, f.due, f.sent = d, due, now
 	g.sent++
-	g.compose(f, (id|g.sent*g.flightsMax)&(landed>>1), draw()) // no request has the id landed
+	g.compose(f, (id|g.sent*g.flightsMax)&(landed>>1), a) // no request has the id landed
 	return &f.request
 }
 
@@ -291,7 +298,7 @@ func (g *gateway) compose(f *flight, id uint32, a act) {
 		*d = newDevice(int(d.use))
 		d.busy = true
 	}
-	if a == actReport && g.fleet.load.Floating != "" && !g.inTurn {
+	if a == actReport && g.fleet.load.Floating != "" && !g.fleet.load.ByGrants && !g.inTurn {
 		a = g.floatingAct(f.device)
 	}
 	r := protocol.Request{ID: id, UUID: d.uuid, Stream: d.stream, Token: d.token, Tag: mathrand.Uint32(), Item: d.item}
@@ -322,7 +329,7 @@ func (g *gateway) compose(f *flight, id uint32, a act) {
 			r.Terms = protocol.TermRemaining
 		}
 	}
-	f.request, f.awaits, f.seated = r, id, d.seat
+	f.request, f.awaits, f.seated, f.until = r, id, d.seat, d.until
 }
 
 // read settles the answers of one record.
@@ -390,6 +397,9 @@ func (g *gateway) settle(a *protocol.Answer, now time.Time) {
 	g.free = append(g.free, g.flightNumber(a.ID))
 	kind := f.request.Kind
 	f.awaits = landed
+	if g.fleet.load.ByGrants {
+		g.planNext(f.device, a, now)
+	}
 	switch {
 	case a.Kind == protocol.KindGranted:
 		told.Granted.Add(1)

@@ -24,6 +24,9 @@ type Load struct {
 	// Floating lets devices renew a floating seat in each slot: by [Datagram], or by [Connection] as the SDKs
 	// of 1.0.0 do. Empty: their seats don't float.
 	Floating Way `yaml:"floating" json:"floating,omitempty"`
+	// ByGrants lets floating devices choose their moments by their grants, as the SDKs do. A schedule then only
+	// says how long the load lasts.
+	ByGrants bool `yaml:"-" json:"byGrants,omitempty"`
 	// FallbacksMax bounds the open connections of requests that fell back from datagrams; 0: [FallbacksDefault].
 	FallbacksMax int `yaml:"fallbacks-max" json:"fallbacksMax,omitempty"`
 	// NewTicket lets separate devices check in on shared connections, and gives each its ticket

@@ -1,8 +1,12 @@
 #!/usr/bin/env bash
 # CPU and allocation profiles of the standard loads, into profiles/, with the CPU of each
-# layer. Run it in the root of a checkout, after "make build".
+# layer. Run it in the root of a checkout, after "make build". The ways of the SDKs come first;
+# arguments choose other loads, as --only does.
 set -euo pipefail
-for load in "report, 16 a record, 50" "report, 1 a record" "check-in" "report, 1,000" "report by UDP"; do
+sdks=("first contact and" "report by HTTP" "report by datagram" "report on a new connection")
+shared=("report, 16 a record, 50" "report, 1 a record" "check-in, signed" "report, 1,000" "report by UDP")
+(($#)) || set -- "${sdks[@]}" "${shared[@]}"
+for load; do
   bin/muster-bench --rounds 1 --time 10s --only "$load" --profile "profiles/$load"
   go tool pprof -top -nodecount 25 bin/muster "profiles/$load/cpu.pprof" 2>/dev/null | tee "profiles/$load/top.txt" | sed -n 4,16p
   go tool pprof -traces "profiles/$load/cpu.pprof" 2>/dev/null | awk -f bench/layers.awk | tee "profiles/$load/layers.txt"

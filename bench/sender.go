@@ -155,9 +155,13 @@ type arrivals struct {
 	each, left int // requests: in a record, of the present one
 	at         time.Time
 	more       bool
+	byGrants   bool // the appointments of the devices take their place
 }
 
 func (g *gateway) arrivals(p *pace.Pace) *arrivals {
+	if g.fleet.load.ByGrants {
+		return &arrivals{byGrants: true}
+	}
 	per := g.fleet.load.PerRecord
 	a := &arrivals{Pace: p, n: float64(g.number * per), stride: float64(per * len(g.fleet.conns)), each: per, left: per}
 	a.at, a.more = p.Due(a.n)
@@ -193,6 +197,9 @@ func (g *gateway) send(a *arrivals, now time.Time) (next time.Time, err error) {
 		g.findLost(now)
 		for len(g.batch) < per {
 			r := g.retry(now)
+			if r == nil && a.byGrants {
+				r = g.dueRequest(now)
+			}
 			if r == nil && a.more && !a.at.After(now) {
 				if r = g.request(a.at, now, g.fleet.load.Mix.draw); r != nil {
 					a.take()
@@ -205,6 +212,9 @@ func (g *gateway) send(a *arrivals, now time.Time) (next time.Time, err error) {
 			g.batch = append(g.batch, r)
 		}
 		next = now.Add(time.Second)
+		if a.byGrants { // each answer can bring an appointment
+			next = now
+		}
 		if a.more && a.at.Before(next) {
 			next = a.at
 		}

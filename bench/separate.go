@@ -126,7 +126,7 @@ func (s *separate) start(f *flight, now time.Time) {
 	if r.Stream == 0 && r.CheckIn.Challenge == 0 {
 		s.forget(device)
 	}
-	e := &exchange{device: device, request: *r, byDatagram: s.goesByDatagram(f), timerIndex: noTimer}
+	e := &exchange{device: device, request: *r, until: f.until, byDatagram: s.goesByDatagram(f), timerIndex: noTimer}
 	s.exchanges[device] = e
 	s.beginRound(e, now)
 }

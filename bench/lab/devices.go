@@ -39,6 +39,8 @@ const (
 	// contactRate is that of first contacts: at connectionRate, they would fill the server. They have an echo of
 	// their own, because a connection costs more where fewer arrive together.
 	contactRate = connectionRate / 4
+	// floatingRate is that of floating seats: with 10,000, two million of them.
+	floatingRate = datagramRate / 5
 )
 
 // Ways measures what a report costs on each way that the SDKs take, beside bare echoes and Redis.
@@ -55,7 +57,7 @@ func (l *Lab) ways(ctx context.Context, r *Report, more ...step) error {
 		return err
 	}
 	defer os.RemoveAll(site.Dir)
-	server, err := site.startDefault(ctx, l.Out, "--http", "127.0.0.1:0")
+	server, err := site.startDefault(ctx, l.Out, "--http", "127.0.0.1:0", "--profile", l.Profile)
 	if err != nil {
 		return err
 	}
@@ -81,12 +83,17 @@ func (l *Lab) ways(ctx context.Context, r *Report, more ...step) error {
 	r.compare(byConnection, connectionEcho)
 	r.compare(redisConnection, byDatagram)
 	r.compareFirstContact()
-	for _, name := range []string{byDatagram, byConnection, asReleased, byPost, redisConnection} {
+	r.noteCapacity(byDatagram, byConnection, asReleased, byPost, redisConnection)
+	return server.Stop(20 * time.Second)
+}
+
+// noteCapacity calculates the fleet of each measurement, with one request for each device and slot.
+func (r *Report) noteCapacity(names ...string) {
+	for _, name := range names {
 		if m := r.measure(name); m != nil && m.Median((*Figures).PerRequest) > 0 {
 			r.note("%s: %.1f million devices fill one CPU", name, protocol.SlotSeconds/m.Median((*Figures).PerRequest))
 		}
 	}
-	return server.Stop(20 * time.Second)
 }
 
 // compareFirstContact notes what a first contact costs beside a bare connection and two key agreements.

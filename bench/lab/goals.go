@@ -23,10 +23,12 @@ const (
 )
 
 // GoalRows are the rows that [Lab.Goals] can measure.
-var GoalRows = []string{"connection", "datagram", "latency", "redis", "floating", "packagenet"}
+var GoalRows = []string{"contact", "http", "connection", "datagram", "latency", "redis", "floating", "packagenet"}
 
 // goalPairs are the measurements that each row compares.
 var goalPairs = map[string][][2]string{
+	"contact":    {{firstContact, firstContact + ofOlder}},
+	"http":       {{byPost, byPost + ofOlder}},
 	"connection": {{byConnection, byConnection + ofOlder}},
 	"datagram":   {{byDatagram, byDatagram + ofOlder}},
 	"latency":    {{halfCPU, halfJournal}},
@@ -80,6 +82,7 @@ func (l *Lab) Goals(ctx context.Context, goals Goals) (*Report, error) {
 	for _, p := range pairs {
 		r.compare(p[0], p[1])
 	}
+	r.noteCapacity(floatingSlot)
 	if m := r.measure(halfCPU); m != nil {
 		r.note("%s: the server used %.2f CPUs", halfCPU, m.Median((*Figures).cpus))
 	}
@@ -99,7 +102,12 @@ const peakDepth = 64
 func (g *goalRun) steps() []step {
 	this, older, net := g.Site.Muster, g.goals.Older, g.goals.PackageNet
 	connections, datagrams := traffic{way: bench.Connection}, traffic{way: bench.Datagram}
+	posts, floating := traffic{way: bench.HTTP}, traffic{way: bench.Datagram, floating: bench.Datagram}
 	return []step{
+		g.contacts(firstContact, this),
+		g.contacts(firstContact+ofOlder, older),
+		g.step(byPost, this, posts, g.at(connectionRate)),
+		g.step(byPost+ofOlder, older, posts, g.at(connectionRate)),
 		g.step(byConnection, this, connections, g.at(connectionRate)),
 		g.step(byConnection+ofOlder, older, connections, g.at(connectionRate)),
 		g.step(byDatagram, this, datagrams, g.at(datagramRate)),
@@ -107,8 +115,8 @@ func (g *goalRun) steps() []step {
 		{redisConnection, g.redisByConnection},
 		{halfCPU, g.atHalf},
 		{halfJournal, g.echoAtHalf},
-		g.step(floatingSlot, this, traffic{way: bench.Datagram, floating: bench.Datagram}, g.slots),
-		g.step(floatingSlot+ofOlder, older, traffic{way: bench.Datagram, floating: bench.Connection}, g.slots),
+		g.step(floatingSlot, this, floating, g.slots),
+		g.step(floatingSlot+ofOlder, older, floating, g.slots),
 		g.step(netDatagrams, net, traffic{way: bench.Datagram, depth: peakDepth}, g.closed),
 		g.step(netConnects, net, traffic{way: bench.Connection, depth: peakDepth}, g.closed),
 	}
@@ -127,6 +135,9 @@ type driver func(context.Context, *course) (Figures, error)
 func (g *goalRun) step(name, program string, t traffic, drive driver) step {
 	site := g.Site
 	site.Muster, site.floating = program, t.floating != ""
+	if t.way == bench.HTTP {
+		site.Args = append([]string{"--http", "127.0.0.1:0"}, site.Args...)
+	}
 	return step{name, func(ctx context.Context) (Figures, error) {
 		return g.onServer(ctx, site, func(server *bench.Server) (Figures, error) {
 			load, err := g.separateLoad(server, t.way)
@@ -136,6 +147,15 @@ func (g *goalRun) step(name, program string, t traffic, drive driver) step {
 			load.Floating, load.Depth = t.floating, t.depth
 			return g.onFleet(ctx, server, load, drive)
 		})
+	}}
+}
+
+// contacts measures first contacts on a new server of a program.
+func (g *goalRun) contacts(name, program string) step {
+	site := g.Site
+	site.Muster = program
+	return step{name, func(ctx context.Context) (Figures, error) {
+		return g.onServer(ctx, site, func(server *bench.Server) (Figures, error) { return g.firstContacts(ctx, server) })
 	}}
 }
 
@@ -164,7 +184,7 @@ func (g *goalRun) at(rate float64) driver {
 
 // slots drives floating seats, and counts a renewal and a report as one request.
 func (g *goalRun) slots(ctx context.Context, c *course) (Figures, error) {
-	f, err := g.at(2*connectionRate)(ctx, c)
+	f, err := g.at(2*floatingRate)(ctx, c)
 	f.Requests /= 2
 	return f, err
 }

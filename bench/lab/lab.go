@@ -268,6 +268,7 @@ func (p *Plan) Check() error {
 	}
 	fault(ways > 1, "a depth, rates and a rate to find exclude each other: give one of them")
 	if ways == 0 { // as the devices would by themselves
+		p.ByGrants = p.Floating == bench.Datagram
 		p.Stages = []pace.Stage{{Rate: p.natural(), Hold: cmp.Or(p.Hold, 30*time.Second)}}
 	}
 	if len(p.Stages) == 0 {
@@ -288,7 +289,7 @@ func (p *Plan) Check() error {
 	return errors.Join(faults...)
 }
 
-// natural is the peak rate of devices that make their requests once a slot.
+// natural is the rate of devices that make their requests once a slot.
 func (p *Plan) natural() float64 {
 	return p.RequestsPerSlot() * float64(p.Devices) / protocol.SlotSeconds
 }

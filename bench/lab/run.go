@@ -83,9 +83,9 @@ func (s *Site) options(out io.Writer, args ...string) bench.ServerOptions {
 			fmt.Fprintf(out, "not pinned: %v\n", err)
 		}
 	}
-	now, chargeWay := time.Now(), "device-daily"
+	now, model := time.Now(), []license.Field{{Name: "ChargeWay", Value: "device-daily"}}
 	if s.floating {
-		chargeWay = "concurrent-device"
+		model = []license.Field{{Name: "ChargeWay", Value: "concurrent-device"}, {Name: "OveruseBudget", Value: "0"}}
 	}
 	args = append([]string{
 		"--source-connections", "1000000", "--source-connections-burst", "1000000", // all come from one address
@@ -93,11 +93,11 @@ func (s *Site) options(out io.Writer, args ...string) bench.ServerOptions {
 	}, args...)
 	return bench.ServerOptions{
 		Binary: s.Muster, Dir: s.Dir, CPU: cpu, Stderr: os.Stderr, Args: append(args, s.Args...),
-		Items: [][]license.Field{{
+		Items: [][]license.Field{append([]license.Field{
 			{Name: "ItemId", Value: "seats"}, {Name: "Product", Value: benchProduct}, {Name: "Modules", Value: benchModule},
-			{Name: "ChargeWay", Value: chargeWay}, {Name: "Quota", Value: "1000000000"},
+			{Name: "Quota", Value: "1000000000"},
 			{Name: "Start", Value: now.AddDate(0, 0, -1).Format(time.DateOnly)}, {Name: "Expiry", Value: now.AddDate(1, 0, 0).Format(time.DateOnly)},
-		}},
+		}, model...)},
 	}
 }
 
@@ -150,6 +150,10 @@ func (r *Run) Do(ctx context.Context) (*Report, error) {
 	}
 	report.Series = c.series
 	report.noteFleet(&load, &fleet.Told, checkedIn)
+	if load.ByGrants {
+		report.notePeaks(load.Devices, r.Plan.Stages[0].Hold)
+		report.note("%d grants ended before they were renewed", fleet.Lapses())
+	}
 	if server == nil {
 		report.note("not audited: --admin and --token-file say where the server's own counters are")
 		return report, nil

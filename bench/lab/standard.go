@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"runtime"
 	"sync"
 	"time"
@@ -47,7 +48,11 @@ func (l *Lab) Standard(ctx context.Context) (*Report, error) {
 		return nil, err
 	}
 	runtime.GOMAXPROCS(threads)
-	server, err := l.server(ctx, "--profile", l.Profile)
+	profile := l.Profile
+	if profile != "" && len(r.Measures) > 0 { // the profile of the ways is there
+		profile = filepath.Join(profile, "shared")
+	}
+	server, err := l.server(ctx, "--profile", profile)
 	if err != nil {
 		return nil, err
 	}
