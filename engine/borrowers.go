@@ -23,9 +23,8 @@ const borrowersMax = 64
 // unknownBorrowers stands for all those beyond the bound.
 var unknownBorrowers = borrower{}
 
-func useMark(d *Decision) uint64 {
-	in := d.Request.CheckIn
-	b := append(le.AppendUint32(le.AppendUint32(le.AppendUint32(nil, d.Project), in.Version), in.Instances), in.ChargeWay)
+func useMark(project uint32, in *protocol.CheckIn) uint64 {
+	b := append(le.AppendUint32(le.AppendUint32(le.AppendUint32(nil, project), in.Version), in.Instances), in.ChargeWay)
 	for _, text := range append([][]byte{in.Product, in.Edition, in.Deployment, in.Validation}, in.Modules...) {
 		b = append(le.AppendUint32(b, uint32(len(text))), text...)
 	}
@@ -57,17 +56,26 @@ func useOf(list []borrower, stream uint32) (use uint64, known bool) {
 func (c *Core) noteBorrower(d *Decision, item, stream uint32) {
 	seats := c.clientSeats(&d.Request.UUID)
 	at, _ := seats.held(item)
-	list, next := c.loans.borrowers(at), borrower{stream, useMark(d)}
+	list, next := c.loans.borrowers(at), borrower{stream, useMark(d.Project, d.Request.CheckIn)}
 	if use, _ := useOf(list, stream); use == next.use || len(list) == 0 && d.Request.CheckIn.BorrowUntil == 0 {
 		return
 	}
 	older := d.Request.CheckIn.Terms&protocol.TermReasons == 0 // such an SDK ends all grants of a stream together
-	list = slices.DeleteFunc(list, func(b borrower) bool { return b == next || older && b.stream == stream })
+	list = slices.DeleteFunc(list, func(b borrower) bool {
+		return b.stream == stream && (older || b == next || seats.marksUse(b.use, d.Request.CheckIn))
+	})
 	list = slices.Insert(list, 0, next)
 	if len(list) > borrowersMax {
 		list = append(list[:borrowersMax-1], unknownBorrowers)
 	}
 	c.putLoan(at, c.loans.at(at), list)
+}
+
+// marksUse says whether a mark is that of a check-in's use, in any project of the client. A stream that gets the key of
+// another project replaces its grant [SEAT-6].
+func (s *clientSeats) marksUse(mark uint64, in *protocol.CheckIn) bool {
+	_, st := s.find(func(st *seat) bool { return useMark(uint32(st.project), in) == mark })
+	return st != nil
 }
 
 // needsUse says whether a release comes from a stream whose use the loan does not know. It may have taken the borrowed

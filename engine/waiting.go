@@ -54,7 +54,7 @@ func (c *Core) enqueue(d *Decision, p *catalog.Project, full []*catalog.Item) (w
 
 // noteUseOf keeps what the queue has to know of a waiter's check-in.
 func (c *Core) noteUseOf(w *waiter, d *Decision, p *catalog.Project) {
-	use, seats := useMark(d), c.clientSeats(&w.uuid)
+	use, seats := useMark(d.Project, d.Request.CheckIn), c.clientSeats(&w.uuid)
 	w.mixedUses = w.mixedUses || w.use != 0 && (w.use != use || w.machine != d.Request.UserMachine)
 	w.machine = d.Request.UserMachine
 	w.project, w.use, w.catalog, w.lastAsked = d.Project, use, c.catalog, c.now

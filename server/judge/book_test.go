@@ -33,6 +33,7 @@ type seat struct {
 	latest      int // weight of the newest grant: a device has one number of instances [INST-1]
 	until, lent time.Time
 	taken, used time.Time
+	leftBehind  bool                 // another stream may have its loan from the former project
 	freed       bool                 // and taken until its grant ends [SEAT-3]
 	machines    map[string]time.Time // of a user: until when each may count
 }

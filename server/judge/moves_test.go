@@ -19,6 +19,9 @@ func (w *world) move(args []string) bool {
 	d.project, w.edited = other(d.project), time.Now()
 	for _, it := range w.items { // the book has uses by device, and not by project
 		it.vague = it.vague || it.is(metered) && len(d.programs) > 0
+		if s := it.seats[d]; s != nil && s.lent.After(time.Now()) && len(d.programs) > 1 {
+			s.leftBehind = true
+		}
 	}
 	for _, p := range ran {
 		w.askPrograms()

@@ -250,7 +250,7 @@ func (it *item) noteRelease(p *program) {
 	}
 	shared := slices.ContainsFunc(p.programs, func(p *program) bool { return p.worksOn(it) }) || it.otherMachines(p) > 0
 	returned := p.borrowed != nil && p.borrowed.ItemID == it.id && time.Now().Unix() < p.borrowed.ActiveUntil
-	if !shared && (returned || !s.lent.After(time.Now())) {
+	if !shared && (returned && !s.leftBehind || !s.lent.After(time.Now())) {
 		s.until, s.lent = time.Time{}, time.Time{}
 	}
 }
