@@ -72,7 +72,12 @@ func Listen(config Config) (*Server, error) {
 	return s, nil
 }
 
-func (s *Server) listen() (err error) {
+func (s *Server) listen() error {
+	files, err := s.config.divideFiles(openFilesMax())
+	if err != nil {
+		return err
+	}
+	s.AdminFiles = files.admin
 	if s.Dir, err = storage.OpenDir(s.config.Data); err != nil {
 		return err
 	}
@@ -98,7 +103,7 @@ func (s *Server) listen() (err error) {
 			return err
 		}
 	}
-	if err = s.openPort(); err != nil {
+	if err = s.openPort(files.connections); err != nil {
 		return err
 	}
 	return s.openPlane()
@@ -236,7 +241,7 @@ func (s *Server) free() (uint64, error) {
 }
 
 // openPort opens the device port.
-func (s *Server) openPort() error {
+func (s *Server) openPort(connections int) error {
 	tickets, err := session.OpenTicketKeys(s.Path("ticket-keys.json"), s.Now(), storage.WriteFile)
 	if err != nil {
 		return err
@@ -248,7 +253,7 @@ func (s *Server) openPort() error {
 	}
 	s.Service = session.New(session.Config{Key: key, Tickets: tickets, Rates: s.config.Rates, Now: s.Clock.Now, Log: s.Log})
 	s.Problems.Watch(s.Service.Problems.List)
-	connections := s.connectionsMax()
+	s.noteFewerConnections(connections)
 	s.Port = front.New(s.Service, front.Config{
 		Listen: s.config.Listen, Loops: s.config.Loops, UDPLoops: s.config.UDPLoops,
 		ConnectionsMax: connections, Guards: s.config.Guards, Log: s.Log,
@@ -281,28 +286,6 @@ func (s *Server) closeHTTP(ctx context.Context) error {
 		return nil
 	}
 	return s.HTTP.Stop(ctx)
-}
-
-// connectionsMax is the limit of connections of each device port that the open files allow:
-// without a free one the journal could not go on.
-func (s *Server) connectionsMax() int {
-	files, ports := openFilesMax(), uint64(1)
-	if s.config.HTTP != "" {
-		ports = 2
-	}
-	if files == 0 || uint64(s.config.ConnectionsMax)*ports+parts.ReservedFiles <= files {
-		return s.config.ConnectionsMax
-	}
-	allowed := int(max(files/2, files-min(files, parts.ReservedFiles)) / ports)
-	level := slog.LevelWarn
-	if s.config.ConnectionsMax == front.ConnectionsMax { // that many were not asked for
-		level = s.routineLevel()
-	} else {
-		s.Problems.Add(problems.NotInForce("connections-max", fmt.Sprintf(
-			"the limit of open files allows %d connections; raise LimitNOFILE or ulimit -n, and restart", allowed)))
-	}
-	s.Log.Log(context.Background(), level, "the limit of open files allows fewer device connections than set (ulimit -n, LimitNOFILE)", "connections-max", s.config.ConnectionsMax, "open files", files, "connections", allowed)
-	return allowed
 }
 
 // routineLevel is the level of what every start logs. The first start leaves it out: a person reads that one, and

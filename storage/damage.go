@@ -71,10 +71,10 @@ func (f *fileSet) note(path string) {
 func (db *badgerPages) missing() (names []string) {
 	db.files.mu.Lock()
 	defer db.files.mu.Unlock()
-	there := regularFiles(db.path)
 	for _, name := range db.files.names {
-		if _, ok := there[name]; !ok {
-			names = append(names, filepath.Join(db.path, name))
+		path := filepath.Join(db.path, name)
+		if info, err := os.Lstat(path); err != nil || !info.Mode().IsRegular() { // a listing would need a free descriptor
+			names = append(names, path)
 		}
 	}
 	return names

@@ -19,14 +19,11 @@ import (
 //
 //	state        owner                open files  bound
 //	waiting      the kernel           0           the listener's backlog
-//	registering  a goroutine of gnet  1 or 2      registeringMax
+//	registering  a goroutine of gnet  1 or 2      Port.groupSize
 //	open         an event loop        1           Config.ConnectionsMax
 //
 // gnet duplicates the descriptor, and closes the original whether or not it succeeds. The peer's address comes from
 // accept, so a connection that was reset passes through the same states, and ends at its first read.
-
-// registeringMax bounds the connections on their way to a loop, so that a flood leaves the journal its files.
-const registeringMax = 64
 
 // registration is a connection on its way to a loop. It is the connection's context in gnet until OnOpen.
 type registration struct {
@@ -51,7 +48,7 @@ func (s *gnetSockets) acceptAll(socket syscall.RawConn) {
 			s.port.service.WaitForNextBatch()
 		}
 		group = s.register(group, c)
-		full = len(group) == registeringMax
+		full = len(group) == s.port.groupSize()
 		if full || !hasWaiting(socket) {
 			s.awaitAll(group)
 			group = group[:0]

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"net/netip"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"muster/protocol"
@@ -48,6 +49,7 @@ func (g Guards) withDefaults() Guards {
 // connections are the open ones of a loop, in no order. A sweep looks at some of
 // them at a time, so that no pause shows.
 type connections struct {
+	count atomic.Int32 // the length of list, for other loops
 	list  []*conn
 	next  int // of the sweep
 	order closingOrder
@@ -56,10 +58,12 @@ type connections struct {
 func (cs *connections) add(c *conn) {
 	c.index = len(cs.list)
 	cs.list = append(cs.list, c)
+	cs.count.Add(1)
 	cs.order.add(c)
 }
 
 func (cs *connections) remove(c *conn) {
+	cs.count.Add(-1)
 	cs.order.remove(c)
 	last := cs.list[len(cs.list)-1]
 	cs.list[c.index] = last

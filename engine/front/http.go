@@ -46,11 +46,10 @@ type HTTP struct {
 	unread  atomic.Int64 // bytes of answers that are being written
 	idle    sync.Pool    // of *httpBatch
 	bodies  sync.Pool    // of *bytes.Buffer
+	groups  httpGroups
 
-	mu       sync.Mutex // of what follows
+	mu       sync.Mutex // of sessions; no cipher runs under it
 	sessions session.Cache
-	nonces   protocol.Nonces
-	backoff  session.Backoff
 }
 
 // HTTPStats are counters for metrics; any goroutine may read them.
@@ -73,9 +72,7 @@ func NewHTTP(service *session.Service, c HTTPConfig) *HTTP {
 	c.Guards = c.Guards.withDefaults()
 	h := &HTTP{config: c, service: service, ended: make(chan error, 1)}
 	h.bodies.New = func() any { return new(bytes.Buffer) }
-	h.idle.New = func() any {
-		return &httpBatch{Batch: session.NewBatch(&h.backoff, httpBatchRequests), done: make(chan struct{}, 1), late: time.NewTimer(answerTime)}
-	}
+	h.idle.New = func() any { return &httpBatch{Batch: session.NewBatch(new(session.Backoff), httpBatchRequests)} }
 	h.server = &http.Server{
 		Handler: h, ReadHeaderTimeout: c.Guards.RecordTime, ReadTimeout: c.Guards.RecordTime, WriteTimeout: 2 * c.Guards.RecordTime,
 		TLSConfig: c.TLS, IdleTimeout: c.Guards.IdleTime, MaxHeaderBytes: httpHeaderMax, HTTP2: &http.HTTP2Config{MaxConcurrentStreams: httpStreamsMax},
@@ -89,7 +86,7 @@ func NewHTTP(service *session.Service, c HTTPConfig) *HTTP {
 
 // Start listens and serves; it returns once the port is open.
 func (h *HTTP) Start() error {
-	l, err := net.Listen("tcp", h.config.Listen)
+	l, err := listenTCP(h.config.Listen, deferAccept)
 	if err != nil {
 		return accept.ListenError("--http", h.config.Listen, err)
 	}

@@ -4,21 +4,18 @@ import (
 	"context"
 	"net/http"
 	"net/netip"
-	"time"
 
 	"muster/engine/session"
 	"muster/internal/web"
 	"muster/protocol"
 )
 
-// httpBatch is the records of one HTTP request and their answers. It is one piece of work
-// for the decider; many share a commit.
+// httpBatch is the records of one HTTP request and their answers.
 type httpBatch struct {
 	session.Batch
-	parts []part
-	out   []byte
-	done  chan struct{} // it is decided and durable
-	late  *time.Timer   // answerTime has passed
+	parts  []part
+	out    []byte
+	nonces protocol.Nonces
 }
 
 // httpBatchRequests is for how many requests a batch has memory from the start.
@@ -32,9 +29,6 @@ type part struct {
 	opened  bool // a request, under session
 	n       int
 }
-
-// Answer implements [decider.Work].
-func (x *httpBatch) Answer() { x.done <- struct{}{} }
 
 func (x *httpBatch) reset() {
 	x.Reset()
@@ -57,6 +51,7 @@ func (h *HTTP) work(x *httpBatch, w http.ResponseWriter, r *http.Request, body [
 	if status != 0 {
 		return status, line
 	}
+	x.nonces.Freshen(h.service.Seconds())
 	ctx := r.Context()
 	source, origin := h.sourceOf(r), originOf(r)
 	for _, record := range records {
@@ -70,10 +65,10 @@ func (h *HTTP) work(x *httpBatch, w http.ResponseWriter, r *http.Request, body [
 			h.service.ReturnConnection(source, &p.session.Ticket)
 		}
 	}
-	if len(x.Decisions) > 0 && !h.decide(x) {
+	if len(x.Decisions) > 0 && !h.decide(&x.Batch) {
 		return http.StatusServiceUnavailable, "The server is stopping, or its disk is very slow. Send the same records again later."
 	}
-	h.seal(x)
+	x.seal()
 	size := int64(len(x.out))
 	defer h.unread.Add(-size)
 	if h.unread.Add(size) > int64(h.config.Guards.UnreadMax) && size > unreadSmall {
@@ -120,18 +115,36 @@ func (h *HTTP) take(ctx context.Context, x *httpBatch, record []byte, source net
 	return p, true
 }
 
-// open opens a request and decodes its messages.
-func (h *HTTP) open(x *httpBatch, record []byte, source netip.Addr, origin string) (p part, bad bool) {
+// session returns a copy of a ticket's kept session, or derives one.
+func (h *HTTP) session(ticket *protocol.Ticket) (s protocol.Session, ok bool) {
+	h.mu.Lock()
+	kept := h.sessions.Find(ticket)
+	if kept != nil {
+		s = *kept
+	}
+	h.mu.Unlock()
+	if kept != nil {
+		return s, h.service.Live(&s)
+	}
+	if derived := h.service.Session(ticket); derived != nil {
+		return *derived, true
+	}
+	return s, false
+}
+
+func (h *HTTP) keep(s *protocol.Session) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.nonces.Freshen(h.service.Seconds())
+	h.sessions.Add(s)
+}
+
+// open opens a request and decodes its messages.
+func (h *HTTP) open(x *httpBatch, record []byte, source netip.Addr, origin string) (p part, bad bool) {
 	ticket := protocol.RequestTicket(record)
-	session := h.sessions.Find(ticket)
-	if session == nil || !h.service.Live(session) {
-		if session = h.service.Session(ticket); session == nil {
-			h.service.Stats.UnknownTickets.Add(1)
-			return part{ready: protocol.AppendReject(nil, protocol.RejectTicket)}, false
-		}
+	session, ok := h.session(ticket)
+	if !ok {
+		h.service.Stats.UnknownTickets.Add(1)
+		return part{ready: protocol.AppendReject(nil, protocol.RejectTicket)}, false
 	}
 	start := x.End()
 	plain, err := session.OpenRequest(x.Plain, record)
@@ -139,14 +152,14 @@ func (h *HTTP) open(x *httpBatch, record []byte, source netip.Addr, origin strin
 		h.service.Stats.Unsealed.Add(1)
 		return part{ready: protocol.AppendReject(nil, protocol.RejectTicket)}, false
 	}
-	h.sessions.Add(session)
-	x.Plain, p.session, p.opened = plain, *session, true
+	h.keep(&session)
+	x.Plain, p.session, p.opened = plain, session, true
 	taken, now, err := h.service.Gather(&x.Batch, start, ticket, source, protocol.MaxMessages, nil)
 	if err != nil {
 		return p, true
 	}
 	if len(now) > 0 {
-		p.ready = p.session.FinishReply(now, 0, h.nonces.Next())
+		p.ready = p.session.FinishReply(now, 0, x.nonces.Next())
 	}
 	p.n = taken
 	x.nameOrigin(taken, origin)
@@ -165,36 +178,14 @@ func (x *httpBatch) nameOrigin(taken int, origin string) {
 	}
 }
 
-// answerTime bounds how long a request waits for the decider: longer than a slow disk takes.
-const answerTime = 30 * time.Second
-
-// decide waits until the batch is decided and durable.
-func (h *HTTP) decide(x *httpBatch) bool {
-	h.service.WaitForNextBatch()
-	if !h.service.Submit(x) {
-		return false
-	}
-	x.late.Reset(answerTime)
-	defer x.late.Stop()
-	select {
-	case <-x.done:
-		return true
-	case <-x.late.C:
-	case <-h.service.DeciderEnded():
-	}
-	return false
-}
-
 // seal makes the records that answer a batch.
-func (h *HTTP) seal(x *httpBatch) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
+func (x *httpBatch) seal() {
 	first := 0
 	for i := range x.parts {
 		p := &x.parts[i]
 		x.out = append(x.out, p.ready...)
 		if p.n > 0 {
-			x.out = appendReplies(x.out, &p.session, x.Decisions[first:][:p.n], &h.nonces)
+			x.out = appendReplies(x.out, &p.session, x.Decisions[first:][:p.n], &x.nonces)
 		}
 		first += p.n
 	}

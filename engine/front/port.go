@@ -12,6 +12,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"muster/engine/session"
@@ -250,8 +251,9 @@ func (b barrier) Run(context.Context) error {
 // listenTCP opens the port. Package net makes a socket for all addresses one for IPv4 too,
 // whatever net.ipv6.bindv6only says. Keep-alive probes are off: idle connections have a
 // time limit of their own. So is Multipath TCP, which no SDK uses and which makes accepting dearer.
-func listenTCP(address string) (net.Listener, error) {
-	config := net.ListenConfig{KeepAlive: -1}
+// prepare may be nil.
+func listenTCP(address string, prepare func(_, _ string, socket syscall.RawConn) error) (net.Listener, error) {
+	config := net.ListenConfig{KeepAlive: -1, Control: prepare}
 	config.SetMultipathTCP(false)
 	return config.Listen(context.Background(), "tcp", address)
 }

@@ -2,6 +2,7 @@ package front
 
 import (
 	"container/list"
+	"context"
 
 	"muster/protocol"
 )
@@ -85,18 +86,74 @@ func (c *conn) admit() bool {
 	if !c.proxied && !p.service.AllowConnection(c.addr) {
 		return false
 	}
-	if p.Stats.Connections.Load() <= int64(p.config.ConnectionsMax) {
-		return true
-	}
-	other := c.loop.connections.order.next(c, p.service.Uptime())
+	return p.excess() <= 0 || c.loop.evictElsewhere() || c.loop.evict(c)
+}
+
+// excess is how many connections are open beyond the limit.
+func (p *Port) excess() int { return int(p.Stats.Connections.Load()) - p.config.ConnectionsMax }
+
+// evict closes a connection of the loop for one that has arrived; false if all wait for an answer.
+func (l *loop) evict(arrived *conn) bool {
+	other := l.connections.order.next(arrived, l.port.service.Uptime())
 	if other != nil && other.known {
-		p.Stats.Replaced.Add(1)
+		l.port.Stats.Replaced.Add(1)
 	} else {
-		p.Stats.Refused.Add(1)
+		l.port.Stats.Refused.Add(1)
 	}
 	if other == nil {
 		return false
 	}
 	other.close()
 	return true
+}
+
+// evictElsewhere asks the fullest loop to make room, if this one had less than its share. Loops fill unevenly, and one
+// with few connections has only those of devices that have just come. Meanwhile the port has a bounded excess.
+func (l *loop) evictElsewhere() bool {
+	p := l.port
+	if (len(l.connections.list)-1)*p.config.Loops >= p.config.ConnectionsMax {
+		return false
+	}
+	fullest := p.fullestLoop(l)
+	return fullest != nil && fullest.events.Execute((*eviction)(fullest)) == nil &&
+		p.excess() <= p.groupSize()+p.config.Loops
+}
+
+// fullestLoop is nil if there is no other loop.
+func (p *Port) fullestLoop(except *loop) (fullest *loop) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, l := range p.loops {
+		if l != except && (fullest == nil || l.connections.count.Load() > fullest.connections.count.Load()) {
+			fullest = l
+		}
+	}
+	return fullest
+}
+
+type eviction loop
+
+// Run implements task.
+func (e *eviction) Run(context.Context) error {
+	for l := (*loop)(e); l.port.excess() > 0 && l.evict(nil); {
+	}
+	return nil
+}
+
+// The open files of a port, beside one for each connection and each socket for datagrams.
+const (
+	// LoopFiles are those of an event loop: its poller, its wake-up, and a connection in excess.
+	LoopFiles = 3
+	// registeringMax bounds the connections on their way to a loop, so that a flood leaves the journal its files.
+	registeringMax = 64
+	// registeringFiles are those of such a connection: itself, its duplicate, and the one that it replaces.
+	registeringFiles = 3
+)
+
+// groupSize is how many connections may be on their way to a loop. A small port has few files to spare.
+func (p *Port) groupSize() int { return min(p.config.ConnectionsMax/32+1, registeringMax) }
+
+// ConnectionsWithin is the highest Config.ConnectionsMax for so many open files.
+func ConnectionsWithin(files int) int {
+	return files - min(files/10+registeringFiles, registeringMax*registeringFiles)
 }

@@ -27,6 +27,7 @@ type gnetSockets struct {
 	port     *Port
 	listener net.Listener
 	engine   gnet.Engine
+	unused   string          // see unusedSocket
 	open     func()          // begins to accept, once
 	accepted chan struct{}   // closed when the last connection has reached its loop
 	ending   context.Context // ends with the loops
@@ -38,7 +39,7 @@ func newSockets() sockets { return &gnetSockets{accepted: make(chan struct{})} }
 func (s *gnetSockets) serve(p *Port, address string) error {
 	s.port = p
 	var err error
-	if s.listener, err = listenTCP(address); err != nil {
+	if s.listener, err = listenTCP(address, nil); err != nil {
 		return err
 	}
 	defer s.listener.Close()
@@ -52,7 +53,8 @@ func (s *gnetSockets) serve(p *Port, address string) error {
 	})
 	s.ending, s.end = context.WithCancel(context.Background())
 	defer s.end()
-	unused := "unix://" + unusedSocket()
+	s.unused = unusedSocket()
+	unused := "unix://" + s.unused
 	// gnet keeps every engine until this is called, and an engine has all of its server (v2.10.0).
 	defer func() { _ = gnet.Stop(context.Background(), unused) }() //lint:ignore SA1019 nothing else forgets an engine
 	return gnet.Run(s, unused,
@@ -71,6 +73,20 @@ func unusedSocket() string {
 		return "./@" + name // gnet takes the text before an @ for a user, and cleans the path
 	}
 	return filepath.Join(os.TempDir(), name)
+}
+
+// blockUnused keeps other processes from connecting to gnet's listener, which would accept until no file is left.
+// Linux refuses connections to a listener that is shut down for reading (unix_stream_connect in af_unix.c).
+func (s *gnetSockets) blockUnused() error {
+	if runtime.GOOS != "linux" {
+		return os.Remove(s.unused)
+	}
+	fd, err := s.engine.Dup()
+	if err != nil {
+		return err
+	}
+	defer syscall.Close(fd)
+	return syscall.Shutdown(fd, syscall.SHUT_RD)
 }
 
 // registeringTime bounds how long a stop waits for connections that are on their way to a loop.
@@ -132,6 +148,9 @@ func (w gnetWire) Close() error {
 // OnBoot implements gnet.EventHandler.
 func (s *gnetSockets) OnBoot(e gnet.Engine) gnet.Action {
 	s.engine = e
+	if err := s.blockUnused(); err != nil {
+		s.port.log.Debug("gnet's unused socket stays open to this machine", "error", err)
+	}
 	return gnet.None
 }
 
@@ -148,7 +167,7 @@ func (s *gnetSockets) OnTick() (time.Duration, gnet.Action) {
 // OnOpen implements gnet.EventHandler.
 func (s *gnetSockets) OnOpen(g gnet.Conn) ([]byte, gnet.Action) {
 	r, ok := g.Context().(*registration)
-	if !ok { // something on this machine has found the unused socket
+	if !ok { // something on this machine has found the unused socket before it was blocked
 		return nil, gnet.Close
 	}
 	r.opened = true

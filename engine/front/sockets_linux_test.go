@@ -5,6 +5,7 @@ package front
 import (
 	"bytes"
 	"context"
+	"errors"
 	"io"
 	"maps"
 	"net"
@@ -212,5 +213,36 @@ func TestLoopsShareAndClose(t *testing.T) {
 	}
 	if left := openFiles(t) - before - loops*each; left > 0 || p.Stats.Connections.Load() != 0 {
 		t.Errorf("%d files and %d connections are left", left, p.Stats.Connections.Load())
+	}
+}
+
+func TestUnusedSocketRefuses(t *testing.T) {
+	p := startPort(t, "127.0.0.1:0")
+	fd, err := p.tcp.(*gnetSockets).engine.Dup()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer unix.Close(fd)
+	address, _ := unix.Getsockname(fd)
+	if _, err := net.Dial("unix", address.(*unix.SockaddrUnix).Name); !errors.Is(err, unix.ECONNREFUSED) {
+		t.Errorf("connecting to gnet's listener gives %v, want a refusal", err)
+	}
+}
+
+// With more loops than connections, each new one comes to a loop that has nothing to close.
+func TestEmptyLoopAdmits(t *testing.T) { // [FLEET-2]
+	const most = 4
+	service, log := newService(t)
+	p := New(service, Config{Listen: "127.0.0.1:0", Loops: 15, ConnectionsMax: most, Log: log})
+	if err := p.Start(); err != nil {
+		t.Fatal(err)
+	}
+	defer p.Stop(t.Context())
+	record, answer := stranger()
+	for n := range int64(10 * most) {
+		c := connect(t, p)
+		mustSend(t, c, record)
+		mustReceive(t, c, answer)
+		proof.Until(t, "the limit holds", func() bool { return p.Stats.Connections.Load() == min(n+1, most) })
 	}
 }

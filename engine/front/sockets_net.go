@@ -24,7 +24,7 @@ type netSockets struct {
 func newSockets() sockets { return &netSockets{} }
 
 func (s *netSockets) serve(p *Port, address string) (err error) {
-	if s.listener, err = listenTCP(address); err != nil {
+	if s.listener, err = listenTCP(address, nil); err != nil {
 		return err
 	}
 	var running sync.WaitGroup

@@ -36,16 +36,14 @@ func (c *Cache) Find(t *protocol.Ticket) *protocol.Session {
 	return nil
 }
 
-// Add keeps a copy of a session, unless its ticket has one. In a full set, it takes a place at random.
+// Add keeps a copy of a session, in place of an earlier one of its ticket. In a full set, it takes a place at random.
 func (c *Cache) Add(s *protocol.Session) {
-	if c.Find(&s.Ticket) != nil {
-		return
-	}
 	set, tag := placeOf(&s.Ticket)
 	place := rand.N(4)
 	for i, kept := range c.tags[set] {
-		if kept == 0 {
+		if kept == 0 || kept == tag { // a set fills from its first place on
 			place = i
+			break
 		}
 	}
 	c.tags[set][place], c.sessions[set][place] = tag, *s

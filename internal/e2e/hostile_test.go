@@ -51,7 +51,10 @@ func isReset(err error) bool { var op *net.OpError; return errors.As(err, &op) &
 // TestGarbageClosesTheConnection sends what no client sends: each connection is
 // closed and counted, and the server goes on.
 func TestGarbageClosesTheConnection(t *testing.T) {
-	w := newWorld(t)
+	withFewAndManyLoops(t, testGarbageClosesTheConnection)
+}
+
+func testGarbageClosesTheConnection(t *testing.T, w *world) {
 	key := w.importItems(item("scans", "scan", "1000"))
 	addr := w.p.Port.Addr().String()
 	random := make([]byte, 5000)
@@ -164,7 +167,10 @@ func TestAlteredRecordIsRejected(t *testing.T) {
 // that have shown themselves, the one that has been idle longest does. [FLEET-2]
 func TestConnectionLimit(t *testing.T) {
 	proof.Slow(t)
-	w := newWorld(t)
+	withFewAndManyLoops(t, testConnectionLimit)
+}
+
+func testConnectionLimit(t *testing.T, w *world) {
 	key := w.importItems(item("scans", "scan", "1000"))
 	w.stop()
 	w.config.ConnectionsMax = 3
@@ -202,9 +208,16 @@ func TestConnectionLimit(t *testing.T) {
 		}
 		defer c.Close()
 		devices = append(devices, c)
-		if err := ping(0); err != nil {
+		if err := ping(i); err != nil {
+			t.Fatalf("device %d of 4: %v", i+1, err)
+		}
+		if err := ping(0); err != nil && w.config.Loops == 1 {
 			t.Fatalf("the first device, after device %d has come: %v", i+1, err)
 		}
+	}
+	proof.Until(t, "three connections are left", func() bool { return w.p.Port.Stats.Connections.Load() == 3 })
+	if w.config.Loops > 1 { // each loop has a closing order of its own
+		return
 	}
 	for i := range devices {
 		if err := ping(i); (err != nil) != (i == 1) {
@@ -214,7 +227,6 @@ func TestConnectionLimit(t *testing.T) {
 	if n := w.p.Port.Stats.Replaced.Load(); n != 1 {
 		t.Errorf("%d connections of devices were replaced, want 1", n)
 	}
-	proof.Until(t, "three connections are left", func() bool { return w.p.Port.Stats.Connections.Load() == 3 })
 }
 
 func TestRefusalsReachTheDevice(t *testing.T) { // [ERR-1] [CLI-1]
@@ -298,7 +310,10 @@ func TestPasswordChangeEndsOldTickets(t *testing.T) { // [PRJ-3]
 
 // TestSlowPeersAreClosed: half a record, a byte at a time, or nothing at all.
 func TestSlowPeersAreClosed(t *testing.T) {
-	w := newWorld(t)
+	withFewAndManyLoops(t, testSlowPeersAreClosed)
+}
+
+func testSlowPeersAreClosed(t *testing.T, w *world) {
 	key := w.importItems(item("scans", "scan", "1000"))
 	rec := sealedAt(w, key, w.p.Port.Addr().String()) // its session outlives the restart
 	w.stop()
@@ -341,7 +356,10 @@ func TestSlowPeersAreClosed(t *testing.T) {
 // connection, one by one or because all together leave too much.
 func TestUnreadAnswersAreBounded(t *testing.T) {
 	proof.Long(t)
-	w := newWorld(t)
+	withFewAndManyLoops(t, testUnreadAnswersAreBounded)
+}
+
+func testUnreadAnswersAreBounded(t *testing.T, w *world) {
 	key := w.importItems(item("scans", "scan", "1000"))
 	flood := func(connections int) (closed int, most int64) {
 		t.Helper()
@@ -409,7 +427,10 @@ func sealedAt(w *world, key, addr string) []byte {
 // TestProxiedConnections: behind a listed proxy the PROXY header says who a
 // device is; elsewhere it is garbage.
 func TestProxiedConnections(t *testing.T) { // item networks, [ERR-1]
-	w := newWorld(t)
+	withFewAndManyLoops(t, testProxiedConnections)
+}
+
+func testProxiedConnections(t *testing.T, w *world) {
 	terms := append(item("scans", "scan", "1000"), license.Field{Name: "Networks", Value: "10.1.0.0/16"})
 	key := w.importItems(terms)
 	header := append([]byte("\r\n\r\n\x00\r\nQUIT\n\x21\x11\x00\x0c"), 10, 1, 2, 3, 127, 0, 0, 1, 0x20, 0, 0x12, 0xc8)
@@ -461,7 +482,10 @@ func TestProxiedConnections(t *testing.T) { // item networks, [ERR-1]
 // project, however it spells it, with the right password too; another project is
 // served. The same wrong password again is no guess.
 func TestWrongPasswordsAreSlowed(t *testing.T) { // [PRJ-3]
-	w := newWorld(t)
+	withFewAndManyLoops(t, testWrongPasswordsAreSlowed)
+}
+
+func testWrongPasswordsAreSlowed(t *testing.T, w *world) {
 	w.stop()
 	w.config.Rates.PasswordRate = 1 // a minute, so that none comes back during the test
 	w.start()
@@ -557,7 +581,10 @@ func identityWithoutItsJournal(t *testing.T, left func(name string) bool) {
 // While more handshakes wait than the workers can answer, a newcomer joins them when he shows
 // the cookie that he was given, as the SDK does; who does not read answers can't.
 func TestNewcomerUnderLoad(t *testing.T) {
-	w := newWorld(t)
+	withFewAndManyLoops(t, testNewcomerUnderLoad)
+}
+
+func testNewcomerUnderLoad(t *testing.T, w *world) {
 	key, err := license.ParseLicenseKey(w.importItems(item("scans", "scan", "1000")))
 	if err != nil {
 		t.Fatal(err)
@@ -635,4 +662,17 @@ func TestNewcomerUnderLoad(t *testing.T) {
 	if !again.Load() {
 		t.Error("the newcomer was served without a cookie")
 	}
+}
+
+// withFewAndManyLoops runs a test with the event loops of a machine with 2 cores, and of one with 16.
+func withFewAndManyLoops(t *testing.T, test func(*testing.T, *world)) {
+	t.Run("1 loop", func(t *testing.T) { test(t, newWorld(t)) })
+	t.Run("15 loops", func(t *testing.T) {
+		proof.Slow(t)
+		w := newWorld(t)
+		w.stop()
+		w.config.Loops, w.config.UDPLoops = 15, server.UDPLoopsFor(15)
+		w.start()
+		test(t, w)
+	})
 }

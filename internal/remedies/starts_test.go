@@ -81,7 +81,7 @@ var startRows = []row{{
 		setting("admin-cert: /etc/muster/fullchain.pem"), setting("admin-key: /etc/muster/privkey.pem")),
 	manual: remedies{"that the server's user can read": sudo("chown muster /etc/muster/*.pem")},
 }, {
-	name: "few open files", start: "too many open files", given: dropIn("LimitNOFILE=16"),
+	name: "few open files", start: "the limit of open files is too low", given: dropIn("LimitNOFILE=16"),
 	manual: remedies{"raise `LimitNOFILE`": dropIn("LimitNOFILE=4096")},
 }, {
 	name: "command without sudo", installed: true, try: withoutSudo("muster status"),

@@ -217,6 +217,23 @@ func (cs *Connections) markKnown(c *conn) {
 	}
 }
 
+// RemoteAddr implements [net.Conn]. It is the first call of the goroutine that net/http starts for a connection.
+func (c *conn) RemoteAddr() net.Addr {
+	if c.of.Brief {
+		growStack(0)
+	}
+	return c.Conn.RemoteAddr()
+}
+
+// growStack gives a new goroutine the stack for a request in one step, while it has few frames to move. Growing on
+// demand takes a twentieth of the CPU of a report by HTTP.
+//
+//go:noinline
+func growStack(i int) byte {
+	var frame [8 << 10]byte
+	return frame[i]
+}
+
 // Read implements [net.Conn].
 func (c *conn) Read(p []byte) (int, error) {
 	if c.of.Brief && c.isBackgroundRead(p) {

@@ -176,7 +176,7 @@ func (p *remotePort) prepare(setting admin.RemoteSetting, store bool) (*remoteSt
 func (p *remotePort) serve(l net.Listener, secure *tls.Config) {
 	port := web.Port{
 		Name: "the portal's remote port", TLS: p.secure(secure), Trust: "muster --ca", Notices: p.plane.server.Notices,
-		Connections: &web.Connections{Max: remoteConnectionsMax, Known: p.plane.config.Proxies},
+		Connections: &web.Connections{Max: p.plane.server.WithinFiles(parts.RemoteConnectionsMax), Known: p.plane.config.Proxies},
 		Failed: func(err error) {
 			if !errors.Is(err, net.ErrClosed) {
 				p.plane.server.Log.Error("the portal's remote port ended; devices are served on", "error", err)
@@ -185,9 +185,6 @@ func (p *remotePort) serve(l net.Listener, secure *tls.Config) {
 	}
 	p.listener, p.http = l, port.Serve(l, p.plane.handler)
 }
-
-// remoteConnectionsMax is a part of the open files that the admin port leaves.
-const remoteConnectionsMax = parts.ReservedFiles / 8
 
 // stop frees the port at once. Requests under way may end: one of them may be the request to close it.
 func (p *remotePort) stop() {

@@ -154,7 +154,7 @@ func (a *Server) open() error {
 	ctx, cancel := context.WithCancel(context.Background())
 	a.endLoops = cancel
 	a.handler = a.newHandler()
-	a.serve(l, a.handler, connectionsMax).RegisterOnShutdown(a.API.EndEvents)
+	a.serve(l, a.handler, parts.AdminConnectionsMax).RegisterOnShutdown(a.API.EndEvents)
 	a.remote.reopen()
 	if err := storage.WriteFile(a.server.Path(admin.URLFile), []byte(a.URL+"\n")); err != nil {
 		return err
@@ -277,10 +277,6 @@ func (l *lent) Close() error {
 	return nil
 }
 
-// connectionsMax bounds the connections to the admin port, so that they leave the journal its
-// open files.
-const connectionsMax = parts.ReservedFiles / 2
-
 // newHandler serves the API, and the portal where the API is not.
 func (a *Server) newHandler() http.Handler {
 	api := a.API.Handler()
@@ -312,7 +308,7 @@ type served struct {
 
 // serve serves a port until Close.
 func (a *Server) serve(l *lent, handler http.Handler, connectionsMax int) *http.Server {
-	connections := &web.Connections{Max: connectionsMax, Known: a.config.Proxies}
+	connections := &web.Connections{Max: a.server.WithinFiles(connectionsMax), Known: a.config.Proxies}
 	port := web.Port{
 		Name: "the admin port", TLS: a.config.TLS, Connections: connections, Trust: "muster --ca", Notices: a.server.Notices,
 		Failed: func(err error) {

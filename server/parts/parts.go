@@ -30,6 +30,8 @@ type Parts struct {
 	Identity *storage.Identity
 	Disk     Disk
 
+	AdminFiles int // open files for the connections of the admin plane, at most AdminFilesMax
+
 	Tickets *session.TicketKeys
 	Service *session.Service // of the device port
 	Port    *front.Port
@@ -64,12 +66,17 @@ func (p *Parts) Restores() (list []ledger.Restore) {
 	return list
 }
 
-// ReservedFiles are the open files that are kept for the journal, the state and the admin
-// plane: device connections get what is left.
-const ReservedFiles = 512
+// Bounds of the connections to the ports of the admin plane.
+const (
+	AdminConnectionsMax   = 256
+	RemoteConnectionsMax  = 64 // of the port that "muster portal open" opens
+	MetricsConnectionsMax = 32
 
-// MetricsConnectionsMax bounds the connections to a port of metrics.
-const MetricsConnectionsMax = ReservedFiles / 16
+	AdminFilesMax = AdminConnectionsMax + RemoteConnectionsMax + MetricsConnectionsMax
+)
+
+// WithinFiles scales one of these bounds down to the limit of open files.
+func (p *Parts) WithinFiles(connections int) int { return connections * p.AdminFiles / AdminFilesMax }
 
 // CloseTimeout bounds how long requests of the admin API, and then answers to
 // devices, may take to end at a stop.

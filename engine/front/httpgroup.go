@@ -1,0 +1,90 @@
+package front
+
+import (
+	"sync"
+	"time"
+
+	"muster/engine/decider"
+	"muster/engine/session"
+)
+
+// httpGroup is the requests by HTTP that arrive between two beats of the decider. They are one piece of work, so they
+// share a commit and two timers. The goroutine of the first request submits the group, and the others wait for it.
+type httpGroup struct {
+	batches  []*session.Batch
+	answered chan struct{} // closed by the decider
+	over     chan struct{} // closed by the first request, after it has set ok
+	ok       bool
+}
+
+// Decide implements [decider.Work].
+func (g *httpGroup) Decide(y *decider.Cycle) {
+	for _, b := range g.batches {
+		b.Decide(y)
+	}
+}
+
+// Refuse implements [decider.Work].
+func (g *httpGroup) Refuse() {
+	for _, b := range g.batches {
+		b.Refuse()
+	}
+}
+
+// Answer implements [decider.Work].
+func (g *httpGroup) Answer() { close(g.answered) }
+
+// httpGroupMax bounds the requests of a group. A further one begins the next group.
+const httpGroupMax = 64
+
+// httpGroups has the group that requests can join.
+type httpGroups struct {
+	mu   sync.Mutex
+	open *httpGroup
+}
+
+func (s *httpGroups) join(b *session.Batch) (g *httpGroup, first bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	first = s.open == nil || len(s.open.batches) == httpGroupMax
+	if first {
+		s.open = &httpGroup{answered: make(chan struct{}), over: make(chan struct{})}
+	}
+	s.open.batches = append(s.open.batches, b)
+	return s.open, first
+}
+
+// close lets no further request join a group.
+func (s *httpGroups) close(g *httpGroup) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.open == g {
+		s.open = nil
+	}
+}
+
+// answerTime bounds how long a request waits for the decider: longer than a slow disk takes.
+const answerTime = 30 * time.Second
+
+// decide waits until a batch is decided and durable. After false, the decider may still have it.
+func (h *HTTP) decide(b *session.Batch) bool {
+	g, first := h.groups.join(b)
+	if first {
+		h.service.WaitForNextBatch()
+		h.groups.close(g)
+		g.ok = h.service.Submit(g) && h.await(g)
+		close(g.over)
+	}
+	<-g.over
+	return g.ok
+}
+
+func (h *HTTP) await(g *httpGroup) bool {
+	select {
+	case <-g.answered:
+		return true
+	case <-time.After(answerTime):
+	case <-h.service.DeciderEnded():
+	}
+	return false
+}

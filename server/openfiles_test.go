@@ -1,0 +1,25 @@
+package server
+
+import "testing"
+
+func TestOpenFilesAreDivided(t *testing.T) {
+	for _, row := range []struct {
+		limit uint64
+		loops int
+		http  string
+		want  fileBudget // zero: refused
+	}{
+		{65536, 15, "", fileBudget{50_000, 352}},
+		{1024, 1, "", fileBudget{555, 352}},
+		{1024, 1, ":80", fileBudget{277, 352}},
+		{1024, 95, "", fileBudget{333, 223}},
+		{128, 1, "", fileBudget{41, 28}},
+		{128, 15, "", fileBudget{}},
+		{64, 1, "", fileBudget{}},
+	} {
+		c := Config{Loops: row.loops, UDPLoops: row.loops, HTTP: row.http, ConnectionsMax: 50_000}
+		if got, err := c.divideFiles(row.limit); got != row.want || (err != nil) != (got == fileBudget{}) {
+			t.Errorf("%d files, %d loops: %+v, %v; want %+v", row.limit, row.loops, got, err, row.want)
+		}
+	}
+}
