@@ -4,3 +4,6 @@ package priority
 
 // Set does nothing here.
 func Set(int) {}
+
+// NoWakeupPreemption needs Linux.
+func NoWakeupPreemption() {}

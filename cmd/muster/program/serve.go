@@ -20,6 +20,7 @@ import (
 	"muster/internal/machine"
 	"muster/internal/machine/tpm"
 	"muster/internal/owner"
+	"muster/internal/priority"
 	"muster/internal/remote"
 	"muster/internal/systemd"
 	"muster/server"
@@ -48,11 +49,7 @@ func serveCommand() *cobra.Command {
 
 // serve runs a server until ctx ends or it fails.
 func serve(ctx context.Context, config serveConfig, stdout, stderr io.Writer) error {
-	if os.Getenv("GOMAXPROCS") == "" {
-		// One more than the loops for the decider, whose sync otherwise holds the
-		// only processor, and one for the rest, on one CPU too.
-		runtime.GOMAXPROCS(config.Loops + 2)
-	}
+	scheduleThreads(config.Loops)
 	endProfile, err := profile(config.Profile)
 	if err != nil {
 		return err
@@ -156,6 +153,19 @@ func (c *serveConfig) logger(w io.Writer) *slog.Logger {
 		return slog.New(slog.NewJSONHandler(w, o))
 	}
 	return slog.New(slog.NewTextHandler(w, o))
+}
+
+// scheduleThreads fits the schedulers of Go and of the system to the machine.
+func scheduleThreads(loops int) {
+	processors := loops + 2 // one for the decider, whose sync holds its processor, and one for the rest
+	if runtime.NumCPU() == 1 {
+		// Go wakes a thread for each idle processor to look for work. On one CPU, that only interrupts the work.
+		processors--
+		priority.NoWakeupPreemption()
+	}
+	if os.Getenv("GOMAXPROCS") == "" {
+		runtime.GOMAXPROCS(processors)
+	}
 }
 
 // Most of a large heap is the index of devices, which would otherwise need its size twice. Ciphers,
