@@ -167,13 +167,15 @@ func (u *upgrade) upgradeNode(node int, fleet *bench.Fleet) {
 		default:
 		}
 	}
-	u.until("a whole cluster", func() error {
-		status, err := u.Status(u.ctx)
-		if err == nil && (status.Leader == "" || len(status.Problems) > 0) {
-			err = errors.New(strings.Join(status.Problems, "; "))
-		}
-		return err
-	})
+	u.until("a whole cluster", u.problems)
+}
+
+func (u *upgrade) problems() error {
+	status, err := u.Status(u.ctx)
+	if err == nil && (status.Leader == "" || len(status.Problems) > 0) {
+		err = errors.New(strings.Join(status.Problems, "; "))
+	}
+	return err
 }
 
 // joinsOnlyIfItKnowsAll adds a node of a release to the upgraded cluster, which has loans and device licenses.
@@ -211,9 +213,8 @@ func (u *upgrade) call(node int, method, path, body string) (answer []byte, err 
 	return answer, err
 }
 
-// work changes the cluster through each node while one of them leads, and uses each charge way. Terms that a node does not
-// know are refused.
-func (u *upgrade) work(leader int, fleet *bench.Fleet) {
+// lead hands the leadership to a node.
+func (u *upgrade) lead(leader int) {
 	u.t.Helper()
 	u.until("another leader", func() error {
 		_, err := u.Servers[leader].Send(u.ctx, "PUT", "/api/v1/cluster/leader", "application/json", []byte(`{"node":"`+bench.NodeName(leader)+`"}`))
@@ -222,6 +223,13 @@ func (u *upgrade) work(leader int, fleet *bench.Fleet) {
 		}
 		return err
 	})
+}
+
+// work changes the cluster through each node while one of them leads, and uses each charge way. Terms that a node does not
+// know are refused.
+func (u *upgrade) work(leader int, fleet *bench.Fleet) {
+	u.t.Helper()
+	u.lead(leader)
 	u.until("the fleet", func() error { return fleet.Failover(u.ctx) })
 	u.steps++
 	for node := range u.Servers {
