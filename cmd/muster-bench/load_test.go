@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"slices"
 	"strings"
@@ -124,6 +125,17 @@ func TestStall(t *testing.T) {
 	}
 }
 
+// Of 20,000 floating devices, a few are due within seconds of their first grant. Each reports, and then renews.
+func TestFloatingDevicesFollowTheirGrants(t *testing.T) {
+	proof.Long(t)
+	code, out, errs := call(t, "load", "--muster", muster(t), "--unpinned", "--devices", "20000",
+		"--floating", "datagram", "--hold", "6s")
+	served := regexp.MustCompile(`\n0 grants ended before they were renewed\naudit: [1-9].* both sides agree`)
+	if code != exitOK || !served.MatchString(out) {
+		t.Fatalf("code %d, want %v in %s%s", code, served, out, errs)
+	}
+}
+
 func TestMorning(t *testing.T) { // [FLEET-4]
 	proof.Long(t)
 	if runtime.GOOS != "linux" {
@@ -234,7 +246,7 @@ func TestLab(t *testing.T) {
 		"loops":     {"loops", "--devices", "6400"},
 		"datagrams": {"datagrams", "--devices", "300"},
 		"releases":  {"releases", "--devices", "6400", other},
-		"goals":     {"goals", "floating", "packagenet", "--devices", "200", "--older", other, "--packagenet", other},
+		"goals":     {"goals", "contact", "http", "floating", "packagenet", "--devices", "200", "--older", other, "--packagenet", other},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if name != "standard" {
