@@ -254,7 +254,9 @@ func (c *Core) takeSeat(d *Decision, p *catalog.Project, m match, proven bool) (
 		c.shareInstances(&seats, at, &st)
 	}
 	until := cmp.Or(m.loan.until(), c.activeUntil(m.item, uuid))
+	granted := uint32(0) // an earlier grant lasts longer if a revision has shortened OfflineFor
 	if m.holds {
+		granted = held.grantEnd()
 		until = max(until, c.keptUntil(m.item, held), lent.licensed)
 		if m.loan.borrowed != 0 && lent.licensed == 0 {
 			m.loan.borrowed = until
@@ -284,7 +286,7 @@ func (c *Core) takeSeat(d *Decision, p *catalog.Project, m match, proven bool) (
 		st.flags |= seatUnproven
 	}
 	if m.item.ChargeWay.Period() > 0 {
-		st.noteGrant(c.grantUntil(m.item, &st))
+		st.noteGrant(max(granted, c.grantUntil(m.item, &st)))
 	}
 	if c.setSeat(at, st); m.loan != (loan{}) {
 		c.lend(at, m.loan)

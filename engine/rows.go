@@ -84,7 +84,7 @@ const (
 	seatFreed                // freed by the operator [DEV-4]
 	seatBeside               // no seat: granted while the client holds one through another project
 	// seatSingle: it counts as one. Of an item that counts devices, detail is the day
-	// on which the newest grant ends; of scans and pages it is the seat's pace.
+	// on which its last grant ends; of scans and pages it is the seat's pace.
 	seatSingle
 	seatLeaving // given back by the device, and held until its grant ends [DEV-6]
 	// paceFlags are, of scans and pages, no flags but the end of the pace.

@@ -218,7 +218,7 @@ func (s *seat) noteGrant(until uint32) {
 	s.detail = uint16((until - 1) / calendar.DaySeconds)
 }
 
-// grantEnd is when the client's newest grant for the seat has ended for sure, to the
+// grantEnd is when the client's grants for the seat have ended for sure, to the
 // day where reports have refreshed the seat since.
 func (s *seat) grantEnd() uint32 {
 	if s.flags&seatSingle == 0 {

@@ -335,7 +335,7 @@ func (m *naive) take(client int, machine uint64, strange bool, project string, i
 			s = &naiveSeat{project: project, strange: strange}
 			m.seats[k] = s
 		}
-		moves := m.moves(i, client, m.projects[project], n)
+		moves, granted := m.moves(i, client, m.projects[project], n), s.grantEnd(i)
 		if m.lent(s) {
 			n = max(n, s.n)
 		}
@@ -353,7 +353,7 @@ func (m *naive) take(client int, machine uint64, strange bool, project string, i
 		if i.offline > 0 && i.period() > 0 {
 			until = min(until, m.now+i.offline)
 		}
-		s.grant = (until - 1) / 86400
+		s.grant = (max(until, granted) - 1) / 86400
 	}
 	g := naiveKey{client, i.name, project}
 	m.grants[g] = &naiveGrant{until: until}
