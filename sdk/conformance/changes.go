@@ -130,10 +130,9 @@ func smallerQuota(w *world) {
 		return testserver.Item("cad", "Cad", "concurrent-device", quota, field("OveruseBudget", "0"))
 	}
 	options := w.licensed("1002", seats("2"))
-	w.nextSlot()
 	holders := []*device{w.checkedIn("a", options...), w.checkedIn("b", options...)}
 	must(w.server.Revise("1002", 2, seats("1")))
-	w.nextSlot()
+	must(w.server.Step(slot / 2)) // each grant lasts more than a slot
 	var surplus []*device
 	for _, d := range holders {
 		if _, code := d.try("checkIn"); code != "" {
