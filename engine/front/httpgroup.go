@@ -4,31 +4,16 @@ import (
 	"sync"
 	"time"
 
-	"muster/engine/decider"
 	"muster/engine/session"
 )
 
 // httpGroup is the requests by HTTP that arrive between two beats of the decider. They are one piece of work, so they
 // share a commit and two timers. The goroutine of the first request submits the group, and the others wait for it.
 type httpGroup struct {
-	batches  []*session.Batch
+	session.Batches
 	answered chan struct{} // closed by the decider
 	over     chan struct{} // closed by the first request, after it has set ok
 	ok       bool
-}
-
-// Decide implements [decider.Work].
-func (g *httpGroup) Decide(y *decider.Cycle) {
-	for _, b := range g.batches {
-		b.Decide(y)
-	}
-}
-
-// Refuse implements [decider.Work].
-func (g *httpGroup) Refuse() {
-	for _, b := range g.batches {
-		b.Refuse()
-	}
 }
 
 // Answer implements [decider.Work].
@@ -46,11 +31,11 @@ type httpGroups struct {
 func (s *httpGroups) join(b *session.Batch) (g *httpGroup, first bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	first = s.open == nil || len(s.open.batches) == httpGroupMax
+	first = s.open == nil || len(s.open.Batches) == httpGroupMax
 	if first {
 		s.open = &httpGroup{answered: make(chan struct{}), over: make(chan struct{})}
 	}
-	s.open.batches = append(s.open.batches, b)
+	s.open.Batches = append(s.open.Batches, b)
 	return s.open, first
 }
 

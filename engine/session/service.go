@@ -286,6 +286,23 @@ func (b *Batch) Reset() {
 	b.answers.Reset()
 }
 
+// Batches are several batches that a front submits together. It embeds them as it would a single one.
+type Batches []*Batch
+
+// Decide implements [decider.Work].
+func (list Batches) Decide(y *decider.Cycle) {
+	for _, b := range list {
+		b.Decide(y)
+	}
+}
+
+// Refuse implements [decider.Work].
+func (list Batches) Refuse() {
+	for _, b := range list {
+		b.Refuse()
+	}
+}
+
 // BatchEnd is where a batch ends. Each record passes one on, so it has at most four words: the compiler keeps those in
 // registers.
 type BatchEnd struct {
