@@ -26,8 +26,8 @@ const (
 // reusable says whether a client's rows may go to another one: it was silent for long,
 // holds nothing, and nothing stands against it.
 func (c *Core) reusable(cl client) bool {
-	silent := uint32(reuseSeconds)
-	if cl.row.flags&flagRemoved != 0 {
+	silent, removed := uint32(reuseSeconds), cl.row.flags&flagRemoved != 0
+	if removed {
 		silent = removeSeconds
 	}
 	free := true
@@ -37,7 +37,8 @@ func (c *Core) reusable(cl client) bool {
 	})
 	seats := clientSeats{c, cl, true}
 	seats.each(func(_ place, s *seat) bool {
-		free = free && !s.held(c.second)
+		mayWorkOn := s.flags&seatFreed != 0 && s.grantEnd() > c.second // its next contact has to end that [SEAT-2]
+		free = free && !s.held(c.second) && (removed || !mayWorkOn)
 		return free
 	})
 	return free

@@ -293,6 +293,7 @@ func (w *world) judgeRevision(p *program, reported *item) {
 	case it.terms["Revoked"] != "":
 		w.breach("[SOLD-4] a revoked item ends at the next contact", "%v works on item %s", p, it.id)
 	case g.Issued <= w.listed[p.project]: // the server may not know its label yet, and leaves it to its next check-in
+	case !w.mayUse(p): // its grant is from another project
 	case it == reported && w.hasRoom(it, p) && it.terms["Networks"] == "":
 		w.breach("[SOLD-4] a revision arrives at the next contact",
 			"%v has revision %d of %d", p, g.Revision, w.revision)
