@@ -29,8 +29,7 @@ const (
 //	connecting  it has no timer; if the connection fails: pausing
 //	pausing     the next round begins
 //
-// A request that does not go by datagram begins each round with the connection. Under [Load.ByGrants], so does one
-// that has fallen back, as in the SDKs.
+// A request that does not go by datagram begins each round with the connection.
 type exchange struct {
 	device     int
 	request    protocol.Request
@@ -74,7 +73,7 @@ func (s *separate) poolOf(e *exchange) *pool {
 func (s *separate) beginRound(e *exchange, now time.Time) {
 	e.began = now
 	switch kept := s.kept[e.device]; {
-	case e.byDatagram && !(e.fellBack && e.until != 0):
+	case e.byDatagram:
 		s.appendDatagram(e.device, e.request, now)
 		s.timers.set(e, sentOnce, now.Add(resendTime+rand.N(resendTime/4)))
 	case kept != nil:

@@ -44,6 +44,16 @@ func TestRoundsWithoutAnswer(t *testing.T) {
 	}
 }
 
+func TestRoundsBeforeGrantEnds(t *testing.T) {
+	s, e, began := testLink()
+	e.backoff, e.until = backoffMax, uint32(began.Add(callTime+20*time.Second).Unix())
+	s.expire(began.Add(callTime))
+	s.expire(began.Add(callTime + 5*time.Second))
+	if e.state != sentOnce {
+		t.Errorf("after a quarter of the grant's rest: state %d, want a new round by datagram", e.state)
+	}
+}
+
 func TestWhichDatagramAnswers(t *testing.T) {
 	for name, row := range map[string]struct {
 		after    time.Duration
