@@ -3,6 +3,7 @@ package released
 import (
 	"context"
 	"errors"
+	"strings"
 	"testing"
 	"time"
 
@@ -32,6 +33,11 @@ func TestUpgradeWithFloatingSeats(t *testing.T) {
 		u.renewUnder(len(u.Servers)-1, devices)
 	}
 	u.until("a whole cluster", u.problems)
+	u.renewUnder(0, devices)
+	u.Upgrade(p.path("muster"))
+	if err := u.Join(ctx); err == nil || !strings.Contains(err.Error(), "runs an older muster") {
+		t.Errorf("a node of 1.1.0 that joins a cluster with packed rows gets %v, want a refusal", err)
+	}
 }
 
 // floatingDevices imports 20 floating seats, and returns one device more.
