@@ -9,7 +9,6 @@ import (
 	"syscall"
 
 	"github.com/panjf2000/gnet/v2"
-	"golang.org/x/sys/unix"
 )
 
 // Package net accepts connections, and gnet reads, writes and closes them. gnet's own listener accepts without a
@@ -54,15 +53,6 @@ func (s *gnetSockets) acceptAll(socket syscall.RawConn) {
 			group = group[:0]
 		}
 	}
-}
-
-// hasWaiting says whether a listener has a connection to accept. After an error it says no, and Accept finds out.
-func hasWaiting(listener syscall.RawConn) bool {
-	var ready int
-	_ = listener.Control(func(fd uintptr) {
-		ready, _ = unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, 0)
-	})
-	return ready > 0
 }
 
 // register begins to give a connection to the loop that has the fewest, and appends it to a group.

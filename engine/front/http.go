@@ -46,7 +46,9 @@ type HTTP struct {
 	unread  atomic.Int64 // bytes of answers that are being written
 	idle    sync.Pool    // of *httpBatch
 	bodies  sync.Pool    // of *bytes.Buffer
-	groups  httpGroups
+
+	// Requests that have waited for the decider's beat with their connection, and those that have yet to.
+	waited, waiting httpGroups
 
 	mu       sync.Mutex // of sessions; no cipher runs under it
 	sessions session.Cache
@@ -91,6 +93,9 @@ func (h *HTTP) Start() error {
 		return accept.ListenError("--http", h.config.Listen, err)
 	}
 	h.addr = l.Addr()
+	if h.pacesAccepts() {
+		l = &paced{TCPListener: l.(*net.TCPListener), wait: h.service.WaitForNextBatch}
+	}
 	connections := &web.Connections{
 		Max: h.config.ConnectionsMax, Known: h.config.Guards.ProxiedFrom, Brief: true, Grace: firstRecordSeconds * time.Second,
 	}
@@ -109,29 +114,6 @@ func (h *HTTP) Start() error {
 		}
 	}()
 	return nil
-}
-
-// rated turns away sources that make too many connections, on all fronts together. Proxies
-// speak for many.
-type rated struct {
-	net.Listener
-	http *HTTP
-}
-
-// Accept implements [net.Listener].
-func (l *rated) Accept() (net.Conn, error) {
-	for {
-		c, err := l.Listener.Accept()
-		if err != nil {
-			return nil, err
-		}
-		peer, _ := c.RemoteAddr().(*net.TCPAddr)
-		source := peer.AddrPort().Addr().Unmap()
-		if l.http.config.Guards.isProxy(source) || l.http.service.AllowConnection(source) {
-			return c, nil
-		}
-		_ = c.Close()
-	}
 }
 
 // Addr is where the front listens.

@@ -54,6 +54,7 @@ func (h *HTTP) work(x *httpBatch, w http.ResponseWriter, r *http.Request, body [
 	x.nonces.Freshen(h.service.Seconds())
 	ctx := r.Context()
 	source, origin := h.sourceOf(r), originOf(r)
+	waited := false
 	for _, record := range records {
 		p, bad := h.take(ctx, x, record, source, origin)
 		if bad {
@@ -63,9 +64,10 @@ func (h *HTTP) work(x *httpBatch, w http.ResponseWriter, r *http.Request, body [
 		x.parts = append(x.parts, p)
 		if p.opened && web.KnowCaller(ctx) {
 			h.service.ReturnConnection(source, &p.session.Ticket)
+			waited = h.pacesAccepts()
 		}
 	}
-	if len(x.Decisions) > 0 && !h.decide(&x.Batch) {
+	if len(x.Decisions) > 0 && !h.decide(&x.Batch, waited) {
 		return http.StatusServiceUnavailable, "The server is stopping, or its disk is very slow. Send the same records again later."
 	}
 	x.seal()

@@ -1,6 +1,7 @@
 package front
 
 import (
+	"runtime"
 	"sync"
 	"time"
 
@@ -39,6 +40,19 @@ func (s *httpGroups) join(b *session.Batch) (g *httpGroup, first bool) {
 	return s.open, first
 }
 
+// gather yields to other goroutines as long as that brings requests into a group.
+func (s *httpGroups) gather(g *httpGroup) {
+	for size := 0; size < s.size(g); runtime.Gosched() {
+		size = s.size(g)
+	}
+}
+
+func (s *httpGroups) size(g *httpGroup) int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return len(g.Batches)
+}
+
 // close lets no further request join a group.
 func (s *httpGroups) close(g *httpGroup) {
 	s.mu.Lock()
@@ -51,12 +65,21 @@ func (s *httpGroups) close(g *httpGroup) {
 // answerTime bounds how long a request waits for the decider: longer than a slow disk takes.
 const answerTime = 30 * time.Second
 
-// decide waits until a batch is decided and durable. After false, the decider may still have it.
-func (h *HTTP) decide(b *session.Batch) bool {
-	g, first := h.groups.join(b)
+// decide waits until a batch is decided and durable. After false, the decider may still have it. If its connection has
+// waited for a beat, it only lets the others of that beat catch up.
+func (h *HTTP) decide(b *session.Batch, waited bool) bool {
+	groups := &h.waiting
+	if waited {
+		groups = &h.waited
+	}
+	g, first := groups.join(b)
 	if first {
-		h.service.WaitForNextBatch()
-		h.groups.close(g)
+		if waited {
+			groups.gather(g)
+		} else {
+			h.service.WaitForNextBatch()
+		}
+		groups.close(g)
 		g.ok = h.service.Submit(g) && h.await(g)
 		close(g.over)
 	}

@@ -65,7 +65,7 @@ func TestHungDecider(t *testing.T) {
 		d := attachDecider(t, service, log)
 		h := NewHTTP(service, HTTPConfig{Log: log})
 		x, began := h.idle.Get().(*httpBatch), time.Now()
-		if h.decide(&x.Batch) || time.Since(began) < answerTime {
+		if h.decide(&x.Batch, false) || time.Since(began) < answerTime {
 			t.Errorf("answered after %v", time.Since(began))
 		}
 		go d.Run() // ends with its first write
