@@ -4,6 +4,3 @@ package priority
 
 // Set does nothing here.
 func Set(int) {}
-
-// NoWakeupPreemption needs Linux.
-func NoWakeupPreemption() {}

@@ -20,7 +20,6 @@ import (
 	"muster/internal/machine"
 	"muster/internal/machine/tpm"
 	"muster/internal/owner"
-	"muster/internal/priority"
 	"muster/internal/remote"
 	"muster/internal/systemd"
 	"muster/server"
@@ -49,7 +48,9 @@ func serveCommand() *cobra.Command {
 
 // serve runs a server until ctx ends or it fails.
 func serve(ctx context.Context, config serveConfig, stdout, stderr io.Writer) error {
-	scheduleThreads(config.Loops)
+	if os.Getenv("GOMAXPROCS") == "" {
+		runtime.GOMAXPROCS(processors(config.Loops))
+	}
 	endProfile, err := profile(config.Profile)
 	if err != nil {
 		return err
@@ -155,17 +156,13 @@ func (c *serveConfig) logger(w io.Writer) *slog.Logger {
 	return slog.New(slog.NewTextHandler(w, o))
 }
 
-// scheduleThreads fits the schedulers of Go and of the system to the machine.
-func scheduleThreads(loops int) {
-	processors := loops + 2 // one for the decider, whose sync holds its processor, and one for the rest
+// processors is GOMAXPROCS: one for each loop, one for the decider, whose sync holds its processor, and one for the rest.
+// Go wakes a thread for each idle processor to look for work. On one CPU that only interrupts, so the last is left out.
+func processors(loops int) int {
 	if runtime.NumCPU() == 1 {
-		// Go wakes a thread for each idle processor to look for work. On one CPU, that only interrupts the work.
-		processors--
-		priority.NoWakeupPreemption()
+		return loops + 1
 	}
-	if os.Getenv("GOMAXPROCS") == "" {
-		runtime.GOMAXPROCS(processors)
-	}
+	return loops + 2
 }
 
 // Most of a large heap is the index of devices, which would otherwise need its size twice. Ciphers,
