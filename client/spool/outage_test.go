@@ -3,13 +3,12 @@ package spool_test
 import (
 	"context"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"muster/client"
 	"muster/client/spool"
-	"muster/internal/machine"
 	"muster/internal/testing/proof"
+	"muster/internal/testing/simtime"
 	"muster/license"
 	"muster/protocol"
 	"muster/sdk/testserver"
@@ -20,59 +19,26 @@ const (
 	outage = 2 * time.Minute
 )
 
-// simulated runs a test in which the boot clock is simulated too. It must not run in parallel.
-func simulated(t *testing.T, test func(*testing.T)) {
-	defer func(real func() time.Duration) { machine.BootClock = real }(machine.BootClock)
-	synctest.Test(t, func(t *testing.T) {
-		began, boot := time.Now(), machine.BootClock()
-		machine.BootClock = func() time.Duration { return boot + time.Since(began) }
-		test(t)
-	})
-}
-
-// outageNetwork leads from simulated time to a real server, whose clock it moves along.
+// outageNetwork is a link that fails for two minutes.
 type outageNetwork struct {
-	server   *testserver.Server
-	key      license.LicenseKey
+	*simtime.Link
 	swallows bool // requests during the outage; otherwise it refuses them
 	from     time.Time
-	// The server's goroutines live outside the simulation, so all calls to it run there.
-	calls   chan func() *protocol.Answer
-	answers chan *protocol.Answer
 }
 
 func newOutageNetwork(t *testing.T, item []license.Field) *outageNetwork {
-	s := must(testserver.Start())
-	n := &outageNetwork{server: s, key: must(s.License(item))}
-	n.calls, n.answers = make(chan func() *protocol.Answer), make(chan *protocol.Answer)
-	go func() {
-		for call := range n.calls {
-			n.answers <- call()
-		}
-	}()
-	t.Cleanup(func() { close(n.calls); s.Close() })
-	return n
+	return &outageNetwork{Link: simtime.NewLink(t, item)}
 }
 
 func (n *outageNetwork) exchange(ctx context.Context, r *protocol.Request) (*protocol.Answer, error) {
 	now := time.Now()
 	if now.Before(n.from) || now.Sub(n.from) >= outage {
-		n.calls <- func() *protocol.Answer { return n.ask(now, r) }
-		return <-n.answers, nil
+		return n.Exchange(ctx, r)
 	}
 	if n.swallows {
 		<-ctx.Done()
 	}
 	return nil, client.ErrNoAnswer
-}
-
-func (n *outageNetwork) ask(now time.Time, r *protocol.Request) (answer *protocol.Answer) {
-	check(n.server.Step(max(0, now.Sub(n.server.Now()))))
-	conn := must(client.Dial(context.Background(), n.key, r.UUID, client.Ticket{}))
-	defer conn.Close()
-	check(conn.Write(r))
-	check(conn.Read(func(a *protocol.Answer) { answer = new(*a) }))
-	return answer
 }
 
 // application begins to work, and returns how to ask whether it may.
@@ -81,9 +47,9 @@ type application func(*testing.T, *outageNetwork) (valid func() bool)
 // survives lets an outage begin at each tenth of a slot, in the application's second slot.
 func (n *outageNetwork) survives(t *testing.T, start application) {
 	for tenth := range time.Duration(10) {
-		began := n.server.Now().Add(2 * slot).Truncate(slot)
+		began := n.Server.Now().Add(2 * slot).Truncate(slot)
 		n.from = began.Add(slot + tenth*slot/10)
-		simulated(t, func(t *testing.T) {
+		simtime.Test(t, func(t *testing.T) {
 			time.Sleep(time.Until(began))
 			for valid := start(t, n); time.Since(n.from) < outage+slot; time.Sleep(time.Second) {
 				if !valid() {
@@ -99,7 +65,7 @@ var cadUse = client.Use{Product: "Cad", Version: 3}
 func inBackground(timeout, loan time.Duration) application {
 	return func(t *testing.T, n *outageNetwork) func() bool {
 		sp := must(spool.Open(spool.Options{
-			Dir: t.TempDir(), LicenseKey: n.key.String(), Vendor: must(spool.VendorKeys(n.server.VendorKey)),
+			Dir: t.TempDir(), LicenseKey: n.Key.String(), Vendor: must(spool.VendorKeys(n.Server.VendorKey)),
 			Use: cadUse, Exchange: n.exchange, Timeout: timeout,
 		}))
 		t.Cleanup(func() { sp.Close() })
@@ -114,8 +80,8 @@ func inBackground(timeout, loan time.Duration) application {
 
 // byHand is the loop in the comment of package client.
 func byHand(t *testing.T, n *outageNetwork) func() bool {
-	vendor := must(spool.VendorKeys(n.server.VendorKey))
-	c := must(client.New(client.Options{LicenseKey: n.key.String(), Vendor: vendor, Exchange: n.exchange}))
+	vendor := must(spool.VendorKeys(n.Server.VendorKey))
+	c := must(client.New(client.Options{LicenseKey: n.Key.String(), Vendor: vendor, Exchange: n.exchange}))
 	var next time.Time
 	return func() bool {
 		if time.Now().Before(next) {

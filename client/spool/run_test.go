@@ -11,6 +11,7 @@ import (
 	"muster/client"
 	"muster/client/spool"
 	"muster/internal/testing/proof"
+	"muster/internal/testing/simtime"
 	"muster/license"
 	"muster/protocol"
 	"muster/sdk/testserver"
@@ -29,7 +30,7 @@ func runs(t *testing.T, sp *spool.Spool) {
 
 // contacts are the moments within an hour at which Run tries to reach a server that is away.
 func contacts(t *testing.T, key string, ring *license.KeyRing, use client.Use, dir string) (at []time.Duration) {
-	simulated(t, func(t *testing.T) {
+	simtime.Test(t, func(t *testing.T) {
 		began := time.Now()
 		sp := must(spool.Open(spool.Options{
 			Dir: dir, LicenseKey: key, Vendor: ring, Use: use,

@@ -173,6 +173,7 @@ var arrows = map[string][]string{
 	"internal/examples":             {},
 	"internal/testing/apiclients":   {},
 	"internal/testing/reference":    {"internal/examples", "internal/manual", "internal/web/rest", "license"},
+	"internal/testing/simtime":      {"client", "internal/machine", "license", "protocol", "sdk/testserver"},
 }
 
 // libraryImporters lists the only packages that may import each large library.

@@ -1,0 +1,56 @@
+package job
+
+import (
+	"context"
+	"slices"
+	"testing"
+	"time"
+
+	"muster/client"
+	"muster/client/spool"
+	"muster/internal/testing/simtime"
+	"muster/license"
+	"muster/protocol"
+	"muster/sdk/testserver"
+)
+
+// Renewals are spread over the slot. Reports at a moment of their own would bring a fleet's peak back.
+func TestJobReportsWithItsRenewal(t *testing.T) { // [GRANT-1]
+	const slot = protocol.SlotSeconds * time.Second
+	strict := license.Field{Name: "OveruseBudget", Value: "0"}
+	link := simtime.NewLink(t, testserver.Item("cad", "Cad", "concurrent-device", "1", strict))
+	vendor, err := spool.VendorKeys(link.Server.VendorKey)
+	if err != nil {
+		t.Fatal(err)
+	}
+	began, seconds := link.Server.Now().Add(slot).Truncate(slot), map[uint8][]int64{}
+	exchange := func(ctx context.Context, r *protocol.Request) (*protocol.Answer, error) {
+		if time.Since(began) >= 2*slot {
+			seconds[r.Kind] = append(seconds[r.Kind], time.Now().Unix())
+		}
+		return link.Exchange(ctx, r)
+	}
+	simtime.Test(t, func(t *testing.T) {
+		time.Sleep(time.Until(began))
+		sp, err := spool.Open(spool.Options{
+			Dir: t.TempDir(), LicenseKey: link.Key.String(), Vendor: vendor, Use: client.Use{Product: "Cad", Version: 3},
+			UUID: license.UUID{90}, Exchange: exchange, // its grants end in the middle of a slot
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer sp.Close()
+		if _, err := sp.CheckIn(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		s := &seat{request: &request{stderr: t.Output()}, spool: sp}
+		stop := s.hold(func(reason error) { t.Errorf("the job lost its seat: %v", reason) })
+		time.Sleep(7 * slot)
+		stop()
+		reports, renewals := seconds[protocol.KindReport], seconds[protocol.KindCheckIn]
+		near := func(report, renewal int64) bool { return report <= renewal && renewal <= report+30 }
+		if len(reports) != 5 || !slices.EqualFunc(reports, renewals, near) {
+			t.Errorf("in five slots, the job reports at %v and renews at %v", reports, renewals)
+		}
+	})
+}
