@@ -196,7 +196,7 @@ func (c *netConn) read() {
 	room := readBytes
 	for {
 		<-c.taken
-		if c.readErr != nil {
+		if c.readErr != nil || c.isClosed() {
 			return
 		}
 		if len(c.in) == 0 && cap(c.in) > room {
@@ -281,6 +281,13 @@ func (c *netConn) OutboundBuffered() int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return len(c.out) + c.sending
+}
+
+// isClosed says whether Close was called. The socket may still be open for the last answers.
+func (c *netConn) isClosed() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.closed
 }
 
 // Close implements wire.
