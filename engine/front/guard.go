@@ -49,10 +49,11 @@ func (g Guards) withDefaults() Guards {
 // connections are the open ones of a loop, in no order. A sweep looks at some of
 // them at a time, so that no pause shows.
 type connections struct {
-	count atomic.Int32 // the length of list, for other loops
-	list  []*conn
-	next  int // of the sweep
-	order closingOrder
+	count     atomic.Int32 // the length of list, for other loops
+	evictions atomic.Int32 // pending ones, which other loops have assigned
+	list      []*conn
+	next      int // of the sweep
+	order     closingOrder
 }
 
 func (cs *connections) add(c *conn) {
@@ -152,6 +153,7 @@ type sweeper struct {
 // Run implements task.
 func (s *sweeper) Run(context.Context) error {
 	s.loop.sweep(s.now)
+	s.loop.evictPending()
 	return nil
 }
 

@@ -86,7 +86,11 @@ func (c *conn) admit() bool {
 	if !c.proxied && !p.service.AllowConnection(c.addr) {
 		return false
 	}
-	return p.excess() <= 0 || c.loop.evictElsewhere() || c.loop.evict(c)
+	if p.excess() <= 0 || c.loop.evictElsewhere() || c.loop.evict(c) {
+		return true
+	}
+	p.Stats.Refused.Add(1)
+	return false
 }
 
 // excess is how many connections are open beyond the limit.
@@ -95,13 +99,13 @@ func (p *Port) excess() int { return int(p.Stats.Connections.Load()) - p.config.
 // evict closes a connection of the loop for one that has arrived; false if all wait for an answer.
 func (l *loop) evict(arrived *conn) bool {
 	other := l.connections.order.next(arrived, l.port.service.Uptime())
-	if other != nil && other.known {
+	if other == nil {
+		return false
+	}
+	if other.known {
 		l.port.Stats.Replaced.Add(1)
 	} else {
 		l.port.Stats.Refused.Add(1)
-	}
-	if other == nil {
-		return false
 	}
 	other.close()
 	return true
@@ -114,29 +118,45 @@ func (l *loop) evictElsewhere() bool {
 	if (len(l.connections.list)-1)*p.config.Loops >= p.config.ConnectionsMax {
 		return false
 	}
-	fullest := p.fullestLoop(l)
-	return fullest != nil && fullest.events.Execute((*eviction)(fullest)) == nil &&
-		p.excess() <= p.groupSize()+p.config.Loops
+	if p.excess() > p.groupSize()+p.config.Loops {
+		return false
+	}
+	fullest := p.assignEviction(l)
+	return fullest != nil && fullest.events.Execute((*eviction)(fullest)) == nil
 }
 
-// fullestLoop is nil if there is no other loop.
-func (p *Port) fullestLoop(except *loop) (fullest *loop) {
+// assignEviction gives one eviction to the loop that keeps the most connections after its pending ones.
+// It returns nil if no other loop keeps any.
+func (p *Port) assignEviction(except *loop) (fullest *loop) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	var most int32
 	for _, l := range p.loops {
-		if l != except && (fullest == nil || l.connections.count.Load() > fullest.connections.count.Load()) {
-			fullest = l
+		if kept := l.connections.count.Load() - l.connections.evictions.Load(); l != except && kept > most {
+			fullest, most = l, kept
 		}
 	}
+	if fullest != nil {
+		fullest.connections.evictions.Add(1)
+	}
 	return fullest
+}
+
+// evictPending carries out the loop's evictions that are still needed. If all its connections wait for an answer,
+// the rest is left to the next sweep.
+func (l *loop) evictPending() {
+	for pending := &l.connections.evictions; pending.Load() > 0; pending.Add(-1) {
+		if l.port.excess() > 0 && len(l.connections.list) > 0 && !l.evict(nil) {
+			return
+		}
+	}
 }
 
 type eviction loop
 
 // Run implements task.
 func (e *eviction) Run(context.Context) error {
-	for l := (*loop)(e); l.port.excess() > 0 && l.evict(nil); {
-	}
+	(*loop)(e).evictPending()
 	return nil
 }
 

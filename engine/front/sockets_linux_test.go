@@ -246,3 +246,39 @@ func TestEmptyLoopAdmits(t *testing.T) { // [FLEET-2]
 		proof.Until(t, "the limit holds", func() bool { return p.Stats.Connections.Load() == min(n+1, most) })
 	}
 }
+
+// Connections that arrive before any loop has made room must not all count on the same place.
+func TestLimitHoldsAfterSlowEvictions(t *testing.T) { // [FLEET-2]
+	const most = 7
+	service, log := newService(t)
+	p := New(service, Config{Listen: "127.0.0.1:0", Loops: 15, ConnectionsMax: most, Log: log})
+	if err := p.Start(); err != nil {
+		t.Fatal(err)
+	}
+	defer p.Stop(t.Context())
+	record, answer := stranger()
+	fill := func() {
+		for range most {
+			c := connect(t, p)
+			mustSend(t, c, record)
+			mustReceive(t, c, answer)
+		}
+	}
+	fill()
+	for range 10 {
+		held, release := context.WithCancel(t.Context())
+		defer release()
+		p.mu.Lock()
+		for events, l := range p.loops {
+			if l.connections.count.Load() > 0 {
+				_ = events.Execute(taskFunc(func() { <-held.Done() }))
+			}
+		}
+		p.mu.Unlock()
+		fill()
+		release()
+		proof.Until(t, "the limit holds", func() bool {
+			return p.Stats.Connections.Load() == most && p.tcp.(*gnetSockets).engine.CountConnections() == most
+		})
+	}
+}
