@@ -25,7 +25,7 @@ var unknownBorrowers = borrower{}
 
 func useMark(project uint32, in *protocol.CheckIn) uint64 {
 	b := append(le.AppendUint32(le.AppendUint32(le.AppendUint32(nil, project), in.Version), in.Instances), in.ChargeWay)
-	for _, text := range append([][]byte{in.Product, in.Edition, in.Deployment, in.Validation}, in.Modules...) {
+	for _, text := range append([][]byte{in.Product, in.Edition, in.Deployment, in.Stated()}, in.Modules...) {
 		b = append(le.AppendUint32(b, uint32(len(text))), text...)
 	}
 	h := fnv.New64a()

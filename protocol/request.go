@@ -97,6 +97,7 @@ const (
 	TermReasons                     // it reads the reason and the ended grants of a refusal [SOLD-2], [SOLD-4]
 	TermWholeSeat                   // of a release: no program of the device keeps a grant for the seat [SOLD-6]
 	TermLabel                       // it has a label, and checks in again with it at once after a refusal that asks for it
+	TermProcess                     // the validation value is the name of its process, which the SDK has filled in [PRJ-5]
 )
 
 // Domain is that of the page that asks: what it says of itself counts only where its browser
@@ -104,6 +105,14 @@ const (
 func (in *CheckIn) Domain() []byte {
 	if in.Origin != nil {
 		return in.Origin
+	}
+	return in.Stated()
+}
+
+// Stated is the validation value that the application has chosen, if any. It is only for muster itself.
+func (in *CheckIn) Stated() []byte {
+	if in.Terms&TermProcess != 0 {
+		return nil
 	}
 	return in.Validation
 }

@@ -98,10 +98,16 @@ func (v *Validation) Admits(in *protocol.CheckIn) protocol.Code {
 			return protocol.DomainMismatch
 		}
 		return protocol.OK
-	case slices.Contains(list, string(in.Validation)):
+	case slices.Contains(list, string(in.Validation)), listsExe(list, string(in.Validation)):
 		return protocol.OK
 	}
 	return protocol.ValidationMismatch
+}
+
+// listsExe finds a process by its file name on Windows, where case does not matter. SDKs leave the ending out.
+func listsExe(list []string, process string) bool {
+	file := strings.TrimSuffix(strings.ToLower(process), ".exe") + ".exe"
+	return slices.ContainsFunc(list, func(entry string) bool { return strings.EqualFold(entry, file) })
 }
 
 func (v *Validation) listFor(deployment string) []string {

@@ -26,6 +26,8 @@ func TestValidationFields(t *testing.T) { // [PRJ-5]
 		{all, "mobile", "com.acme.app", protocol.OK},
 		{all, "mobile", "com.acme.other", protocol.ValidationMismatch},
 		{all, "desktop", "reader.exe", protocol.OK},
+		{all, "desktop", "Reader", protocol.OK},
+		{all, "desktop", "", protocol.ValidationMismatch},
 		{all, "server", "other", protocol.ValidationMismatch},
 		{onlyMobile, "browser", "shop.example.com", protocol.ValidationMismatch},
 		{onlyMobile, "desktop", "com.acme.app", protocol.ValidationMismatch},
