@@ -2,7 +2,10 @@
 
 package errno
 
-import "syscall"
+import (
+	"errors"
+	"syscall"
+)
 
 // Errors of sockets.
 const (
@@ -12,3 +15,8 @@ const (
 	Refused      = syscall.ECONNREFUSED // the port is closed
 	TooLong      = syscall.EMSGSIZE     // a datagram does not fit into the memory for it
 )
+
+// DiskFull says whether the disk or the user's quota has no room.
+func DiskFull(err error) bool {
+	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
+}

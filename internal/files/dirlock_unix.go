@@ -16,6 +16,7 @@ import (
 // dirLock implements [DirLock]. systemd-tmpfiles, which deletes old files in /tmp, leaves out a directory
 // that is locked, with all below it: tmpfiles.d(5), Age.
 type dirLock struct {
+	open opener
 	path string
 	dir  *os.File
 
@@ -23,8 +24,10 @@ type dirLock struct {
 	file *os.File
 }
 
-func lockDir(path string, shared bool) (l *dirLock, err error) {
-	l = &dirLock{path: path}
+func lockDir(path string, shared bool) (*dirLock, error) { return opener(open).lockDir(path, shared) }
+
+func (open opener) lockDir(path string, shared bool) (l *dirLock, err error) {
+	l = &dirLock{open: open, path: path}
 	if l.dir, err = open(path, unix.O_RDONLY|unix.O_DIRECTORY); err != nil {
 		return nil, err
 	}
@@ -32,7 +35,7 @@ func lockDir(path string, shared bool) (l *dirLock, err error) {
 		err = ErrLocked
 	}
 	if err == nil {
-		l.file, err = openLocked(l.lockPath(), shared)
+		l.file, err = open.openLocked(l.lockPath(), shared)
 	}
 	if shared && errors.Is(err, fs.ErrNotExist) { // a copy without it
 		return l, nil
@@ -85,7 +88,7 @@ func (l *dirLock) Check() error {
 	if same, err := stillAt(l.dir, l.path); !same {
 		return errors.Join(lost(l.path), err)
 	}
-	file, err := openLocked(l.lockPath(), false)
+	file, err := l.open.openLocked(l.lockPath(), false)
 	if err != nil {
 		return errors.Join(lost(l.lockPath()), err)
 	}

@@ -11,8 +11,13 @@ import (
 
 // lockFile takes an exclusive lock that the kernel drops with the process. If
 // another one has it, lockFile returns ErrLocked.
-func lockFile(path string) (io.Closer, error) {
-	f, err := openLocked(path, false)
+func lockFile(path string) (io.Closer, error) { return opener(open).lockFile(path) }
+
+// opener opens a file with the flags of open(2).
+type opener func(path string, flags int) (*os.File, error)
+
+func (open opener) lockFile(path string) (io.Closer, error) {
+	f, err := open.openLocked(path, false)
 	if err != nil {
 		return nil, err
 	}
@@ -21,7 +26,7 @@ func lockFile(path string) (io.Closer, error) {
 
 // openLocked opens a file and locks it. An exclusive lock makes a file that is not there; a shared one is for
 // reading, since NFS refuses it another.
-func openLocked(path string, shared bool) (*os.File, error) {
+func (open opener) openLocked(path string, shared bool) (*os.File, error) {
 	flags, how := unix.O_RDWR|unix.O_CREAT, unix.LOCK_EX
 	if shared {
 		flags, how = unix.O_RDONLY, unix.LOCK_SH
