@@ -13,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"muster/internal/sdkspec/sentences"
 	"muster/license"
 	"muster/protocol"
 )
@@ -92,6 +93,8 @@ type addressCheck struct {
 	ticket  Ticket // of its handshake
 	peer    string // IP address and port of its connection
 	decided bool   // the server said yes or no, so an application would ask no further address
+
+	restricted bool // the project or its item serves only some names, and the check has named none
 }
 
 func newChecks(key license.LicenseKey, o *CheckOptions) (checks []*addressCheck, err error) {
@@ -204,6 +207,9 @@ func (c *addressCheck) stopped(way *route, err error) {
 func (c *addressCheck) probe(ctx context.Context, conn *Conn) {
 	use := c.options.Use.message()
 	use.Partial = !c.options.Exact
+	if c.options.Exact {
+		c.options.Use.addProcessName(use)
+	}
 	r := &protocol.Request{Kind: protocol.KindProbe, ID: random32(), UUID: c.options.UUID, CheckIn: use}
 	a, err := conn.ask(ctx, r)
 	switch {
@@ -222,7 +228,16 @@ func (c *addressCheck) probe(ctx context.Context, conn *Conn) {
 		c.refused(refusalOf(a, &c.options.Use))
 	default:
 		c.granted(a)
+		c.restricted = use.Partial && len(use.Validation) == 0 && refusesOtherNames(ctx, conn, r)
 	}
+}
+
+// refusesOtherNames repeats a probe that has left the validation value open, with a value that no project lists.
+func refusesOtherNames(ctx context.Context, conn *Conn, r *protocol.Request) bool {
+	r.ID++
+	r.CheckIn.Validation = []byte(rand.Text())
+	a, err := conn.ask(ctx, r)
+	return err == nil && a.Code != protocol.OK
 }
 
 // refused notes why the server that made the handshake would give no license.
@@ -364,6 +379,9 @@ func diagnose(checks []*addressCheck) *Diagnosis {
 		d.Summary = fmt.Sprintf("Applications reach the server, but %d of %d addresses failed.", failed, len(checks))
 	default:
 		d.Summary = "Applications reach the server, and no step failed."
+	}
+	if d.OK && checks[first].restricted {
+		d.Summary += " " + sentences.NameNotTested
 	}
 	return d
 }

@@ -7,6 +7,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"muster/internal/calendar"
@@ -24,7 +25,7 @@ type Use struct {
 	Deployment string            `json:"deployment,omitempty"` // browser, mobile, server, desktop, embedded
 	Modules    []string          `json:"modules,omitempty"`
 	ChargeWay  license.ChargeWay `json:"chargeWay,omitempty"`  // 0: any
-	Validation string            `json:"validation,omitempty"` // domain, application id or process name [PRJ-5]
+	Validation string            `json:"validation,omitempty"` // domain or application id; default: the process name [PRJ-5]
 	Instances  uint32            `json:"instances,omitempty"`  // concurrent-instance only
 	// Released is the day of the application's release, such as "2027-03-01". A license with updates until an
 	// earlier day refuses it [OWN-1].
@@ -116,11 +117,28 @@ func (u *Use) message() *protocol.CheckIn {
 	return in
 }
 
+// processName stands in for a missing Validation; "" if none does. It is not stored, so a renamed program keeps its grant.
+func (u *Use) processName() string {
+	name := machine.ProcessName()
+	if u.Validation != "" || u.Deployment == "browser" || u.Deployment == "mobile" || len(name) > protocol.MaxString {
+		return ""
+	}
+	return strings.ToValidUTF8(name, "?")
+}
+
+func (u *Use) addProcessName(in *protocol.CheckIn) {
+	if name := u.processName(); name != "" {
+		in.Validation = []byte(name)
+		in.Terms |= protocol.TermProcess
+	}
+}
+
 func (c *Client) checkIn(use *Use) *protocol.CheckIn {
 	in := use.message()
 	in.BootClock = uint64(machine.BootClock().Milliseconds())
 	in.DeviceKey, in.Position, in.Terms = c.state.DeviceKey, c.state.Position, c.options.Terms
 	in.Terms |= protocol.TermExtended | protocol.TermRemaining | protocol.TermReasons
+	use.addProcessName(in)
 	c.extras.addTo(in)
 	in.Machine, c.machineSent = protocol.MachineToBind(c.machine), true
 	c.addLabel(in)

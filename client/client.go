@@ -154,6 +154,8 @@ type Client struct {
 	unkept    bool // the state has changed since Options.Keep had it
 	conn      *Conn
 	home      license.Address // of conn, also after it was hung up; zero after a failure there
+	roundTrip time.Duration   // of the last answer there on a connection
+	back      wayBack
 	idle      *time.Timer     // hangs up conn
 	linger    time.Duration   // how long conn stays open after an exchange
 	path      *path           // of datagrams, or nil
@@ -298,6 +300,7 @@ func (c *Client) Close() error {
 // disconnect closes all sockets. The next request begins at the first address.
 func (c *Client) disconnect() error {
 	c.cancelHangUp()
+	c.back.stop()
 	c.closePath()
 	c.home = license.Address{}
 	return c.drop()

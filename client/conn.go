@@ -10,10 +10,12 @@ import (
 	"math/rand/v2"
 	"net"
 	"net/http"
+	"net/http/httptrace"
 	"slices"
 	"sync/atomic"
 	"time"
 
+	"muster/internal/patience"
 	"muster/license"
 	"muster/protocol"
 )
@@ -22,16 +24,17 @@ import (
 // answers come back in order. It knows records, not streams: [Client] does the
 // rest. One goroutine may write while another reads.
 type Conn struct {
-	net     net.Conn
-	address license.Address
-	in      *bufio.Reader
-	ticket  Ticket
-	out     []byte
-	record  []byte
-	plain   []byte
-	answer  protocol.Answer // the one that Read visits
-	nonces  protocol.Nonces
-	shown   bool // the ledger's position, see [Client.show]
+	net      net.Conn
+	address  license.Address
+	in       *bufio.Reader
+	ticket   Ticket
+	out      []byte
+	record   []byte
+	plain    []byte
+	answer   protocol.Answer // the one that Read visits
+	nonces   protocol.Nonces
+	shown    bool   // the ledger's position, see [Client.show]
+	answered func() // see bound; nil outside of a call
 	// ServerTime is the server's clock at the handshake, unix milliseconds; 0 on
 	// a resumed ticket.
 	ServerTime uint64
@@ -74,7 +77,7 @@ type contact struct {
 
 // dialFirst connects to the first address that answers, datagrams apart.
 func (k *contact) dialFirst(ctx context.Context, addresses []license.Address) (conn *Conn, err error) {
-	err = walk(ctx, withHandshake(addresses), func(ctx context.Context, a license.Address) (err error) {
+	err = walk(ctx, withHandshake(addresses), 0, func(ctx context.Context, a license.Address) (err error) {
 		conn, err = k.dial(ctx, a)
 		return err
 	})
@@ -111,15 +114,28 @@ func newConn(n net.Conn, a license.Address, resume Ticket) *Conn {
 
 func connect(ctx context.Context, poster *http.Client, a license.Address) (net.Conn, error) {
 	if a.ByHTTP() {
-		return newHTTPConn(cmp.Or(poster, http.DefaultClient), a), nil
+		p := newHTTPConn(cmp.Or(poster, http.DefaultClient), a)
+		p.trace = &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { patience.Connected(ctx) }}
+		return p, nil
 	}
-	return new(net.Dialer).DialContext(ctx, "tcp", a.HostPort)
+	limited, cancel := context.WithTimeout(ctx, patience.Left(ctx)) // the IP addresses of a name share that time
+	defer cancel()
+	n, err := new(net.Dialer).DialContext(limited, "tcp", a.HostPort)
+	if err == nil {
+		patience.Connected(ctx)
+	}
+	return n, err
 }
 
-// bound makes reads and writes fail when ctx ends, until release is called.
+// bound makes reads and writes fail when ctx ends, until release is called. Each record counts as an answer.
 func (c *Conn) bound(ctx context.Context) (release func() bool) {
 	_ = c.net.SetDeadline(time.Time{}) // the one that an ended ctx left; an error: closed, as the next write says
-	return context.AfterFunc(ctx, func() { _ = c.net.SetDeadline(time.Unix(1, 0)) })
+	c.answered = func() { patience.Answered(ctx) }
+	stop := context.AfterFunc(ctx, func() { _ = c.net.SetDeadline(time.Unix(1, 0)) })
+	return func() bool {
+		c.answered = nil
+		return stop()
+	}
 }
 
 func (c *Conn) handshake(server [32]byte, hello *protocol.Hello) error {
@@ -236,6 +252,9 @@ func (c *Conn) read(want byte) ([]byte, error) {
 	if _, err := io.ReadFull(c.in, c.record); err != nil {
 		return nil, err
 	}
+	if c.answered != nil {
+		c.answered()
+	}
 	switch {
 	case kind == want:
 		return c.record, nil
@@ -312,7 +331,7 @@ func (c *Client) renewTicket(ctx context.Context, list []license.Address) {
 	if !c.ticket.Valid(now) || now.Before(c.ticketRenewal) {
 		return
 	}
-	err := attempt(ctx, len(list)+1, list[0], func(ctx context.Context, a license.Address) error {
+	err := attempt(ctx, share(ctx, len(list)+1), list[0], func(ctx context.Context, a license.Address) error {
 		conn, err := c.contact(Ticket{}).dial(ctx, a)
 		if err != nil {
 			return err

@@ -50,6 +50,8 @@ func (e *Error) narrow(use *Use, g *license.Grant, now int64) {
 		e.narrowed = text{texts[e.Code].what, largerQuota}
 	case e.Code == protocol.LimitExceeded && (way != 0 && way != license.Domain || e.queued.place != ""):
 		e.narrowed = seatsTaken
+	case e.Code == protocol.ValidationMismatch && use != nil && use.processName() != "":
+		e.narrowed = text{texts[e.Code].what, fmt.Sprintf(sentences.AllowProcess, use.processName())}
 	case e.Code == protocol.Expired && known && g.Expires != 0 && now >= g.GraceUntil:
 		e.narrowed = text{"the license has expired", sentences.LicenseEndedRemedy}
 	}

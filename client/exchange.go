@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"muster/internal/patience"
 	"muster/internal/sdkspec/timing"
 	"muster/license"
 	"muster/protocol"
@@ -126,10 +127,12 @@ func sleep(ctx context.Context, d time.Duration) error {
 
 // round asks one address after the other until one answers.
 func (c *Client) round(ctx context.Context, r *protocol.Request) (answer *protocol.Answer, err error) {
+	c.returnToTCP()
 	list := c.plan()
+	c.lookForTCP(list)
 	c.renewTicket(ctx, list)
 	var leader license.Address
-	err = walk(ctx, list, func(ctx context.Context, a license.Address) (err error) {
+	err = walk(ctx, list, c.roundTrip, func(ctx context.Context, a license.Address) (err error) {
 		answer, err = c.askAt(ctx, a, r)
 		if errors.Is(err, ErrTicket) { // another server's, or too old, or spent: a new handshake, once
 			c.forgetTicket(a)
@@ -193,7 +196,7 @@ func (c *Client) askAt(ctx context.Context, a license.Address, r *protocol.Reque
 	case err == nil:
 		c.home = a
 	case a == c.home:
-		c.home = license.Address{}
+		c.home, c.roundTrip = license.Address{}, 0
 	}
 	return answer, err
 }
@@ -223,18 +226,17 @@ const keptPatience = 4
 
 // askKept asks on the kept connection.
 func (c *Client) askKept(ctx context.Context, r *protocol.Request) (*protocol.Answer, error) {
-	if end, ok := ctx.Deadline(); ok {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, time.Until(end)/keptPatience)
-		defer cancel()
-	}
+	ctx, cancel := context.WithTimeout(ctx, max(patience.Left(ctx)/keptPatience, 2*c.roundTrip))
+	defer cancel()
 	return c.askOn(ctx, c.conn, r)
 }
 
 // askOn asks on a connection, and keeps it if it works.
 func (c *Client) askOn(ctx context.Context, conn *Conn, r *protocol.Request) (*protocol.Answer, error) {
+	began := time.Now()
 	answer, err := conn.ask(ctx, c.show(r, &conn.shown))
 	if err == nil {
+		c.roundTrip = min(time.Since(began), timing.FirstAddress) // a longer one was a stall, and not the line
 		err = c.time.tell(answer.Time)
 	}
 	if err != nil {

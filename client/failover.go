@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"muster/internal/patience"
 	"muster/internal/sdkspec/timing"
 	"muster/license"
 	"muster/protocol"
@@ -48,15 +49,18 @@ func withHandshake(list []license.Address) []license.Address {
 	return slices.DeleteFunc(slices.Clone(list), func(a license.Address) bool { return a.Transport == "udp" })
 }
 
-// walk tries addresses in their order until one does what is asked, or refuses
-// it for good. Each gets an equal part of the time that is left, so that one
-// which swallows packets leaves some for those behind it.
-func walk(ctx context.Context, list []license.Address, try func(context.Context, license.Address) error) error {
+// walk tries addresses in their order until one does what is asked, or refuses it for good.
+// roundTrip is that of the last answer, or 0.
+func walk(ctx context.Context, list []license.Address, roundTrip time.Duration, try addressTry) error {
 	var all faults
 	for i, a := range list {
-		err := ctx.Err()
+		limit := limitAt(ctx, i, len(list))
+		if i == 0 {
+			limit = max(limit, 2*roundTrip)
+		}
+		err := patience.Err(ctx)
 		if err == nil {
-			err = attempt(ctx, len(list)-i, a, try)
+			err = attempt(ctx, limit, a, try)
 		}
 		if err == nil || final(err) {
 			return err
@@ -81,16 +85,34 @@ func leaderFirst(rest []license.Address, err error) {
 	}
 }
 
-func attempt(ctx context.Context, left int, a license.Address, try func(context.Context, license.Address) error) error {
-	part := attemptDefault
-	if end, ok := ctx.Deadline(); ok {
-		part = time.Until(end) / time.Duration(left)
+type addressTry func(context.Context, license.Address) error
+
+// limitAt is the time for the first answer at one of some addresses. Each gets an equal part, so that one which swallows
+// packets leaves time for those behind it. The first is the likely one, and gets enough for a slow line.
+func limitAt(ctx context.Context, index, addresses int) time.Duration {
+	if index == 0 {
+		return max(share(ctx, addresses), min(timing.FirstAddress, share(ctx, 2)))
 	}
-	ctx, cancel := context.WithTimeout(ctx, part)
+	return share(ctx, addresses-index)
+}
+
+// share is an equal part of the time that is left.
+func share(ctx context.Context, parts int) time.Duration {
+	if end, ok := ctx.Deadline(); ok {
+		return time.Until(end) / time.Duration(parts)
+	}
+	return attemptDefault
+}
+
+// attempt limits the time until an address answers for the first time. The server then gets the rest [APP-5].
+func attempt(ctx context.Context, limit time.Duration, a license.Address, try addressTry) error {
+	ctx, cancel := context.WithTimeout(ctx, share(ctx, 1))
 	defer cancel()
+	ctx, stop := patience.Try(ctx, limit)
+	defer stop()
 	err := try(ctx, a)
 	if err != nil && !final(err) && ctx.Err() != nil {
-		return fmt.Errorf("no answer: %w", ctx.Err())
+		return fmt.Errorf("no answer: %w", patience.Err(ctx))
 	}
 	return err
 }

@@ -26,7 +26,7 @@ type httpConn struct {
 	pool    *http.Transport // of this connection alone; nil: each request closes its TCP connection
 	address license.Address
 	in      bytes.Buffer           // of answers that are not read yet
-	trace   *httptrace.ClientTrace // of [Check], else nil
+	trace   *httptrace.ClientTrace // may be nil
 
 	mu       sync.Mutex
 	deadline time.Time

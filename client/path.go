@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"muster/internal/patience"
 	"muster/license"
 	"muster/protocol"
 )
@@ -184,10 +185,7 @@ func (c *Client) patience(ctx context.Context) time.Duration {
 	if c.hurry.Load() {
 		wait = udpHurried
 	}
-	if end, ok := ctx.Deadline(); ok {
-		wait = min(wait, time.Until(end)/2)
-	}
-	return wait
+	return min(wait, patience.Left(ctx)/2)
 }
 
 // askByDatagram asks a server on the path. The error [errByTCP] means that it has to be asked on a connection.
@@ -210,6 +208,7 @@ func (c *Client) askByDatagram(ctx context.Context, a license.Address, r *protoc
 	if err != nil {
 		return nil, c.pathFault(r, err)
 	}
+	patience.Answered(ctx)
 	c.lossesOf(r).clear()
 	p.failed, p.refusedAt, c.at = nil, time.Time{}, p.address
 	_ = c.drop()

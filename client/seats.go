@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"time"
 
+	"muster/internal/patience"
 	"muster/license"
 	"muster/protocol"
 )
@@ -77,11 +78,15 @@ func Seats(ctx context.Context, o SeatsOptions) (*SeatList, error) {
 		return nil, err
 	}
 	var failed faults
-	for _, address := range addresses {
-		if address.Transport == "udp" { // it gives no ticket
-			continue
+	addresses = withHandshake(addresses)
+	for i, address := range addresses {
+		limit := cmp.Or(o.Timeout, attemptDefault)
+		if _, bounded := ctx.Deadline(); bounded {
+			limit = limitAt(ctx, i, len(addresses))
 		}
-		list, err := seatsAt(ctx, &o, key, address)
+		try, stop := patience.Try(ctx, limit)
+		list, err := seatsAt(try, &o, key, address)
+		stop()
 		if err == nil || final(err) || errors.Is(err, ErrOlderServer) || ctx.Err() != nil {
 			return list, err
 		}

@@ -34,8 +34,11 @@ type Extras struct {
 	timeout     time.Duration // 0: only Options.Timeout
 }
 
+// Borrows says whether the check-in asks for a loan. It is only for muster itself.
+func (e Extras) Borrows() bool { return !e.borrowUntil.IsZero() }
+
 func (e Extras) addTo(in *protocol.CheckIn) {
-	if !e.borrowUntil.IsZero() {
+	if e.Borrows() {
 		in.BorrowUntil = uint64(e.borrowUntil.Unix())
 	}
 	in.Wait = uint32(min((e.wait+time.Second-1)/time.Second, 1<<32-1))

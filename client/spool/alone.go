@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -60,9 +61,9 @@ func makeAloneDir(text, product string) (string, error) {
 	if err != nil || g == nil {
 		return dir, err
 	}
-	for _, other := range defaultDirs(product) {
+	for _, other := range defaultDevices(product) {
 		if uuidIn(other) == g.Client {
-			return other, nil
+			return inDefaultDir(other).origin().Dir, nil
 		}
 	}
 	return dir, nil
@@ -79,6 +80,14 @@ func defaultDirs(product string) []string {
 	home, _ := stateHome() // without one, there is nothing to find
 	name := dirName(product, aloneKey)
 	return entries(filepath.Join(home, "muster"), name[:strings.LastIndex(name, "-")+1])
+}
+
+// defaultDevices lists the default directories of a product, and their parts for machines.
+func defaultDevices(product string) (all []string) {
+	for _, dir := range defaultDirs(product) {
+		all = slices.Concat(all, sharedParts(dir), entries(dir, boundPrefix))
+	}
+	return all
 }
 
 // entries lists the paths in a directory whose names begin with a prefix.

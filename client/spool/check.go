@@ -82,7 +82,7 @@ func findPlace(g *license.Grant, given, product string) (found place) {
 		ofNode, _ := os.ReadFile(filepath.Join(dir, nodeStateName))
 		switch {
 		case uuid == g.Client:
-			return place{dir: dir, uuid: uuid}
+			return place{dir: inDefaultDir(dir).origin().Dir, uuid: uuid}
 		case bytes.Contains(ofNode, g.Client[:]):
 			return place{dir: dir, ofNode: true}
 		case uuid != license.UUID{} && (dir == given || given == "" && filepath.Base(dir) == dirName(product, aloneKey)):
@@ -99,7 +99,7 @@ const nodeStateName = "state.muster"
 func directories(given, product string) (all []string) {
 	top := []string{given}
 	if given == "" {
-		top = defaultDirs(product)
+		top = defaultDevices(product)
 	}
 	for _, dir := range top {
 		all = append(append(all, dir), entries(dir, "machine-")...)

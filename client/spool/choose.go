@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"path/filepath"
 	"strconv"
 	"time"
@@ -84,6 +85,9 @@ func choose(o *Options) (chosen *folder, damage, err error) {
 		switch {
 		case errors.Is(err, files.ErrLocked):
 			continue
+		case errors.Is(err, os.ErrPermission) && belowDefaultParent(o.Dir): // an earlier release ran as root [APP-6]
+			damage = errors.Join(damage, withOwnerRemedy(fmt.Errorf("%w: %w", ErrDamaged, err), o.Dir))
+			continue
 		case err != nil:
 			return nil, damage, errors.Join(err, closeFolder(chosen))
 		}
@@ -123,6 +127,9 @@ func (o *Options) deviceKey(uuid license.UUID) uint64 {
 			f.kept.State.UUID == uuid && f.kept.State.DeviceKey != 0 && f.serves(o.key()) {
 			return f.kept.State.DeviceKey
 		}
+	}
+	if heir := o.inheritance(); heir.UUID == uuid {
+		return heir.DeviceKey
 	}
 	return 0
 }

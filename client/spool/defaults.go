@@ -17,6 +17,8 @@ import (
 
 	"muster/client"
 	"muster/internal/code"
+	"muster/internal/files"
+	"muster/internal/sdkspec/sentences"
 	"muster/internal/sdkspec/timing"
 	"muster/license"
 	"muster/protocol"
@@ -87,12 +89,38 @@ func makeProjectDir(key license.LicenseKey, product string) (string, error) {
 	home, err := stateHome()
 	dir := filepath.Join(home, "muster", dirName(product, key))
 	if err == nil {
-		err = os.MkdirAll(dir, 0o700)
+		err = files.InHome(dir).MakeDir(dir)
 	}
 	if err != nil {
-		return "", noHome(err)
+		return "", noHome(withOwnerRemedy(err, filepath.Dir(dir)))
 	}
 	return dir, nil
+}
+
+// belowDefaultParent says whether a path is in the folder that has the default directories.
+func belowDefaultParent(path string) bool {
+	const slash = string(filepath.Separator)
+	home, err := stateHome()
+	return err == nil && strings.HasPrefix(path+slash, filepath.Join(home, "muster")+slash)
+}
+
+// diskOf leaves a directory that the application has chosen as it is, with its links and owners.
+func diskOf(dir string) files.Disk {
+	if belowDefaultParent(dir) {
+		return files.InHome(dir)
+	}
+	return files.OS{}
+}
+
+// inDefaultDir are options for the files of a default directory or its part.
+func inDefaultDir(dir string) *Options { return &Options{Dir: dir, Disk: files.InHome(dir)} }
+
+// withOwnerRemedy explains an error about the files that an earlier release has left to root in a home.
+func withOwnerRemedy(err error, dir string) error {
+	if !errors.Is(err, os.ErrPermission) || !belowDefaultParent(dir) || runtime.GOOS == "windows" {
+		return err
+	}
+	return fmt.Errorf("%w; "+sentences.OwnDirectory, err, dir)
 }
 
 func noHome(why error) error {

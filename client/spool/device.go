@@ -74,6 +74,11 @@ func deviceUUID(o *Options) (uuid license.UUID, damage, err error) {
 		}
 	}
 	if known.UUID == (license.UUID{}) {
+		if known.UUID, err = o.inherit(); err != nil {
+			return uuid, damage, err
+		}
+	}
+	if known.UUID == (license.UUID{}) {
 		rand.Read(known.UUID[:])
 		if damage != nil {
 			damage = fmt.Errorf("%w; this is a new device now", damage)

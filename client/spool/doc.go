@@ -51,6 +51,10 @@
 //	entered-…         a pasted license key, or the portal of the code that was entered last; beside activation-…
 //	hard-bound        the hard-bound UUID that the directory goes on with, where the machine has several
 //	uses              under a device license: what was used of it, and the latest time
+//	away-…            when a run last waited in vain for the server, see package patience
+//	key-…, inherited  in a default directory: its license key, and the device of another project, see projects.go
+//	on-…              there, held by a program with a floating or server seat, see claim.go
+//	seat-1/, bound-…/ there, the same as the directory for other machines of a network home, see machines.go
 //	damaged/          what was set aside
 //	user-…/           the same for a user, without device, activation-… and hard-bound, see user.go
 //	machine-1/ …      the same for other machines, to which the directory was copied
@@ -78,6 +82,6 @@
 // A spool does not belong into backups: what was not sent yet when the backup was
 // made would be sent again after it is restored.
 //
-// The directory has to be on a local file system. Locks are those of flock, on
-// Windows LockFileEx; other systems get an error from Open.
+// The directory has to be on a local file system, or in a network home whose machines share their locks.
+// Locks are those of flock, on Windows LockFileEx; other systems get an error from Open.
 package spool

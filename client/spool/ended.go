@@ -89,6 +89,7 @@ func (o *Options) endings() *endings {
 		if e.Revision == protocol.EveryRevision { // 1.0.0 stores a freed seat so, which would end all later grants too
 			e.Use, e.Revoked, e.Revision, e.Freed = "", false, 0, true
 		}
+		o.unstored.exempt(e)
 	}
 	return all
 }
@@ -166,13 +167,15 @@ func (e *ending) ends(o *Options, use *client.Use, signed []byte) bool {
 
 // news are the answers of one call that concern other processes.
 type news struct {
-	endings []ending
-	granted bool // after the last of them
+	endings  []ending
+	answered bool
+	granted  bool // after the last of them
 }
 
 // decided collects them. The client calls it while the stream has its turn.
 func (n *news) decided(ch client.Change, a *protocol.Answer) {
 	end := func(e ending) { n.endings, n.granted = append(n.endings, e), false }
+	n.answered = true
 	switch {
 	case a.Kind == protocol.KindGranted:
 		n.granted = true
@@ -201,6 +204,9 @@ func (s *stream) talk() (done func()) {
 		state := s.client.State()
 		if len(s.news.endings) > 0 || s.news.granted && o.endings().of(&o, state.Use, state.Grant) != nil {
 			_ = o.editEndings(func(all *endings) { s.publish(&o, all, before) }) // else each process asks by itself
+		}
+		if s.news.answered {
+			o.patience.Answered()
 		}
 		*s.news = news{}
 	}

@@ -34,15 +34,15 @@ type entryFiles struct {
 // entryFiles are in the application's directory, or beside the default ones, whose names depend on the license key.
 func (o *StartOptions) entryFiles(at portal) (*entryFiles, error) {
 	f := &entryFiles{disk: o.Disk, dir: o.Dir, product: o.Use.Product, portal: at}
-	if f.disk == nil {
-		f.disk = files.OS{}
-	}
 	if f.dir == "" {
 		home, err := stateHome()
 		if err != nil {
 			return nil, noHome(err)
 		}
 		f.dir = filepath.Join(home, "muster")
+	}
+	if f.disk == nil {
+		f.disk = diskOf(f.dir)
 	}
 	for _, key := range o.Vendor.List() {
 		f.paths = append(f.paths, f.path(entryKind, hex.EncodeToString(key.Key)))

@@ -7,6 +7,8 @@ import (
 	"io"
 	"math/rand/v2"
 	"path/filepath"
+	"slices"
+	"strings"
 	"sync"
 
 	"muster/internal/files"
@@ -108,16 +110,26 @@ func (s *Spool) giveBack(ctx context.Context, in *stream) error {
 // that release together, the second sees that the first has left.
 func (s *Spool) leaveSeat(ctx context.Context, in *stream, g *license.Grant, now int64) (protocol.Terms, error) {
 	o := s.here()
-	gate, err := o.gate(ctx)
-	if err != nil {
-		return 0, fmt.Errorf("spool: %w", err)
+	twins := o.twins()
+	dirs := append(slices.Clip(twins), o)
+	slices.SortFunc(dirs, func(a, b *Options) int { return strings.Compare(a.Dir, b.Dir) }) // one order of the gates
+	for _, dir := range dirs {
+		gate, err := dir.gate(ctx)
+		if err != nil {
+			return 0, fmt.Errorf("spool: %w", err)
+		}
+		defer gate.Close()
 	}
-	defer gate.Close()
-	all := o.endings()
-	if isBorrowed(g) || len(o.loans(all, g.Item, now)) > 0 {
-		return s.leaveLoan(all, g.Item, now)
+	lent := func(dir *Options) bool { return len(dir.loans(dir.endings(), g.Item, now)) > 0 }
+	if isBorrowed(g) || slices.ContainsFunc(dirs, lent) {
+		terms, err := s.leaveLoan(o.endings(), g.Item, now)
+		if err == nil && terms == protocol.TermWholeSeat {
+			err = endGrants(twins, g.Item, now)
+		}
+		return terms, err
 	}
-	if s.othersRun(all, g.Item, now) {
+	if slices.ContainsFunc(dirs, func(dir *Options) bool { return s.othersRun(dir, g.Item, now) }) {
+		var err error
 		defer s.showPresence()
 		s.own().noteLeftSeat()
 		if in != s.own() {
@@ -125,8 +137,19 @@ func (s *Spool) leaveSeat(ctx context.Context, in *stream, g *license.Grant, now
 		}
 		return 0, errors.Join(err, in.dropGrant(ending{}))
 	}
-	all.add(o, ending{Item: g.Item, At: now})
-	return 0, o.replace(o.endingsPath(), endingsKind, all)
+	return 0, endGrants(dirs, g.Item, now)
+}
+
+// endGrants ends all grants of an item in some directories. The caller holds their gates.
+func endGrants(dirs []*Options, item uint32, now int64) error {
+	for _, o := range dirs {
+		all := o.endings()
+		all.add(o, ending{Item: item, At: now})
+		if err := o.replace(o.endingsPath(), endingsKind, all); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // noteLeftSeat takes effect when the state is stored without its grant.
@@ -150,8 +173,8 @@ func (f *folder) rejoinSeat(o *Options) {
 
 // othersRun says whether another process works under a valid grant of an item. Its lock shows that it runs.
 // The caller holds the gate.
-func (s *Spool) othersRun(all *endings, item uint32, now int64) bool {
-	o := s.here()
+func (s *Spool) othersRun(o *Options, item uint32, now int64) bool {
+	all := o.endings()
 	for n := 1; n <= foldersMax; n++ {
 		state := o.stored(n)
 		if state == nil || o.folderPath(n) == s.own().path {
@@ -163,7 +186,7 @@ func (s *Spool) othersRun(all *endings, item uint32, now int64) bool {
 			return true
 		}
 	}
-	return s.othersPresent(item, now)
+	return s.othersPresent(o, item, now)
 }
 
 // held takes the result of a try to lock, and says whether another process has the lock.
@@ -208,16 +231,14 @@ func (s *Spool) showPresence() {
 		}
 	}
 	if oldLock != nil {
-		_ = oldLock.Close()
-		_ = o.Disk.Remove(oldPath)
+		unlockAndRemove(o.Disk, oldLock, oldPath)
 	}
 }
 
 // othersPresent is othersRun for processes without a folder. It removes the files of those that were killed.
-func (s *Spool) othersPresent(item uint32, now int64) (found bool) {
+func (s *Spool) othersPresent(o *Options, item uint32, now int64) (found bool) {
 	s.presence.mu.Lock()
 	defer s.presence.mu.Unlock()
-	o := s.here()
 	names, _ := o.Disk.List(o.Dir)
 	for _, name := range names {
 		path, device, g := filepath.Join(o.Dir, name), "", license.Grant{}

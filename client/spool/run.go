@@ -94,6 +94,9 @@ func (s *Spool) rest(ctx context.Context, low <-chan struct{}, asked time.Time, 
 	if g != nil {
 		again = min(again, timing.RetryLimit(time.Unix(g.ActiveUntil, 0).Sub(then)))
 	}
+	if !s.Valid() {
+		again = min(again, timing.RetryStopped-rand.N(timing.RetryStopped/2))
+	}
 	if due := s.RenewAt(); due.After(asked) || due.After(then) { // it may have come since, as in a suspend
 		wait = min(wait, due.Sub(then))
 	} else if g != nil { // the renewal failed, or the license ends: another one may follow

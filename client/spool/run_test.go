@@ -49,7 +49,7 @@ func contacts(t *testing.T, key string, ring *license.KeyRing, use client.Use, d
 }
 
 // TestRunTriesAgain: Run waits for the next slot while the work goes on, and where it can't, or not for
-// long, it tries again soon, and less and less often. [CLI-3] [SCAN-4]
+// long, it tries again soon. [CLI-3] [SCAN-4]
 func TestRunTriesAgain(t *testing.T) {
 	s, key := creditServer(t, "1000")
 	reader := client.Use{Product: "Reader", Version: 3}
@@ -58,15 +58,16 @@ func TestRunTriesAgain(t *testing.T) {
 	short := s.Key()
 	short.ProjectID = must(s.Import("1003", testserver.Item("short", "Reader", "scan", "10", license.Field{Name: "OfflineFor", Value: "2m"})))
 	for name, c := range map[string]struct {
-		key  string
-		used uint32 // 0: it was never granted
-		soon bool
+		key     string
+		used    uint32 // 0: it was never granted
+		soon    bool
+		stopped bool // the application can't work
 	}{
-		"no grant":          {key: key, soon: true},
+		"no grant":          {key: key, soon: true, stopped: true},
 		"much credit":       {key: key, used: 5},
 		"little credit":     {key: key, used: 15, soon: true},
 		"a grant for long":  {key: s.LicenseKey(), used: 5},
-		"a grant that ends": {key: short.String(), used: 5, soon: true},
+		"a grant that ends": {key: short.String(), used: 5, soon: true, stopped: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
@@ -77,7 +78,11 @@ func TestRunTriesAgain(t *testing.T) {
 				check(sp.Close())
 			}
 			at := contacts(t, c.key, ring, reader, dir)
-			if len(at) < 19 || len(at) > 70 { // a short grant is renewed more often than once a slot
+			least, most := 19, 70
+			if c.stopped { // every 10 to 20 seconds [APP-5]
+				least, most = 200, 300
+			}
+			if len(at) < least || len(at) > most {
 				t.Fatalf("%d contacts in an hour: %v", len(at), at)
 			}
 			if first := at[1] - at[0]; c.soon != (first < 2*time.Second) || !c.soon && first != protocol.SlotSeconds*time.Second {

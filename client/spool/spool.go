@@ -10,8 +10,10 @@ import (
 	"time"
 
 	"muster/client"
+	"muster/internal/errno"
 	"muster/internal/files"
 	"muster/internal/machine"
+	"muster/internal/patience"
 	"muster/license"
 	"muster/protocol"
 )
@@ -48,6 +50,8 @@ type Options struct {
 	device   license.UUID  // with a user: the client UUID without one
 	hosted   *hosted       // under an activation code
 	machine  machine.Facts // with the parts that the directory knows
+	patience *patience.Run
+	unstored *unstored
 	answered func(item uint32, a *protocol.Answer)
 }
 
@@ -69,6 +73,8 @@ type Spool struct {
 	end     context.CancelFunc
 	waiting atomic.Int32 // calls that wait for a seat
 	queue   queue
+
+	dropClaim func() // nil without a claim
 
 	ofOthers bool   // it only sends what another user has left, see adoptOthers
 	alone    *tally // under a device license
@@ -138,7 +144,7 @@ func Open(o Options) (s *Spool, err error) {
 		enter = s.enterAsUser
 	}
 	if err := s.open(enter); err != nil {
-		return nil, err
+		return nil, withOwnerRemedy(err, o.Dir)
 	}
 	s.followRevision()
 	s.follow()
@@ -156,7 +162,7 @@ func newSpool(o Options) (s *Spool, err error) {
 		return nil, fmt.Errorf("spool: %w", err)
 	}
 	if o.Disk == nil {
-		o.Disk = files.OS{}
+		o.Disk = diskOf(o.Dir)
 	}
 	if err := files.MakeDir(o.Disk, o.Dir); err != nil {
 		return nil, fmt.Errorf("spool: %w", err)
@@ -173,6 +179,7 @@ func newSpool(o Options) (s *Spool, err error) {
 // spoolOf makes a spool that has no folder yet.
 func spoolOf(o Options) *Spool {
 	s := &Spool{options: o, low: make(chan struct{}, 1), problems: make(chan error, 1)}
+	s.options.patience, s.options.unstored = patience.NewRun(o.Disk, o.Dir, o.key().LicenseKey), &unstored{}
 	s.events.init()
 	s.events.hosted = o.hosted
 	s.options.answered = s.events.answered
@@ -197,6 +204,7 @@ func (s *Spool) open(enter func(*Options) error) error {
 	} else {
 		s.options.keepHardBound()
 	}
+	s.options.keepKey()
 	return enter(&s.options)
 }
 
@@ -204,7 +212,7 @@ func (s *Spool) open(enter func(*Options) error) error {
 func (s *Spool) enter(o *Options) error {
 	f, damage, err := take(o)
 	s.damaged(damage)
-	if errors.Is(err, ErrTaken) {
+	if errors.Is(err, ErrTaken) || errno.DiskFull(err) && o.deviceKey(o.UUID) != 0 {
 		f, err = o.memoryFolder(), nil
 	}
 	if err != nil {
@@ -219,7 +227,7 @@ func (s *Spool) enter(o *Options) error {
 	}
 	s.working.Store(own)
 	if s.hasNoFolder() {
-		s.othersPresent(0, 0) // cleans up, also where no program ever releases
+		s.othersPresent(o, 0, 0) // cleans up, also where no program ever releases
 		s.showPresence()
 	} else if !f.begun && own.client.Grant() != nil {
 		_ = f.keep(own.client.State()) // a release by another process has to see the grant; a full disk stops no start
@@ -365,6 +373,9 @@ func (s *Spool) checkInAtHost(ctx context.Context, extras client.Extras) (*licen
 	if err == nil || s.Grant() == nil {
 		s.share(ctx, before)
 	}
+	if hostAway(err) {
+		s.takeCoveringGrant()
+	}
 	defer s.follow()
 	s.noteCheckIn(before, err)
 	if reason := s.reason(); reason != nil && errors.Is(err, client.ErrNoAnswer) {
@@ -400,6 +411,9 @@ func (s *Spool) askForGrant(ctx context.Context, extras client.Extras) (*license
 	for try := 0; try < crowdedMax && errors.Is(err, client.ErrCrowded); try++ {
 		s.tell(refusals)
 		refusals, err = s.with(ctx, checkIn)
+	}
+	if errno.DiskFull(err) && !refused(err) {
+		err = s.checkInUnstored(ctx, extras, err)
 	}
 	if client.CodeOf(err) == protocol.Clone && s.options.Copied == CopyIsNew && s.drawn {
 		if err = s.startOver(ctx, uuid); err == nil {
@@ -622,7 +636,7 @@ func (s *Spool) abandoned(ctx context.Context, number int) (*folder, error) {
 	}
 	f, err := s.openFree(ctx, number)
 	switch {
-	case errors.Is(err, files.ErrLocked):
+	case errors.Is(err, files.ErrLocked), errors.Is(err, os.ErrPermission): // Open has reported the second
 		return nil, nil
 	case err != nil:
 		return nil, err
@@ -644,6 +658,9 @@ func (s *Spool) Close() error {
 	}
 	if !s.closed.Swap(true) && s.alone != nil {
 		s.alone.mark(0)
+	}
+	if s.dropClaim != nil {
+		defer s.dropClaim()
 	}
 	s.end()
 	s.showPresence()

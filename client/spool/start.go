@@ -111,7 +111,24 @@ func (n graceNotice) Error() string { return string(n) }
 
 // start opens a spool that has a grant.
 func (o *StartOptions) start() (*Spool, error) {
-	s, err := o.open()
+	if o.Dir != "" {
+		return o.startIn(o.Dir)
+	}
+	dir, err := makeDefaultDir(o.LicenseKey, o.Use.Product)
+	if err != nil {
+		return nil, err
+	}
+	chosen := o.User != "" || o.UUID != (license.UUID{}) || o.Copied != CopyContinues // the identity, by the application
+	if chosen || license.IsDeviceLicense(o.LicenseKey) {
+		return o.startIn(dir)
+	}
+	return o.startInHome(dir)
+}
+
+func (o *StartOptions) startIn(dir string) (*Spool, error) {
+	options := o.Options
+	options.Dir = dir
+	s, err := Open(options)
 	if err != nil {
 		return nil, err
 	}
@@ -150,32 +167,21 @@ func startOptions(licenseKey, vendorKey, product string, options []Option) (*Sta
 	return o, nil
 }
 
-// open opens the directory of the options, or the default one.
-func (o *StartOptions) open() (s *Spool, err error) {
-	if o.Dir == "" {
-		if o.Dir, err = makeDefaultDir(o.LicenseKey, o.Use.Product); err != nil {
-			return nil, err
-		}
-	}
-	return Open(o.Options)
-}
-
-// getGrant checks in if the application can't work without that. It also gives a renewal that is due a
-// moment: a program that runs for less than a second would never renew in the background.
+// getGrant checks in if the application can't work without that, or if a renewal is due.
 func (s *Spool) getGrant(o *StartOptions) error {
-	if s.Valid() {
+	if s.WorksOffline() {
+		stored, wasValid := s.Grant(), s.Valid()
 		ctx, cancel := context.WithTimeout(o.Context, timing.StartRenewal)
 		defer cancel()
-		stored := s.Grant()
-		err := s.renew(ctx, client.Extras{})
+		err := s.renewBriefly(ctx)
 		if o.hosted != nil && o.hosted.entered && s.Grant() == stored { // the buyer may have bought an upgrade
 			s.refreshDue.Store(true)
 			s.refresh(ctx)
 		}
-		if s.Grant() != nil {
+		if wasValid && s.Grant() != nil || s.Valid() {
 			return nil // the background work tries again, and reports what fails
 		}
-		if err != nil && o.Seat.For <= 0 {
+		if (refused(err) || err != nil && wasValid) && o.Seat.For <= 0 {
 			return err
 		}
 	}
@@ -199,6 +205,7 @@ func (s *Spool) getGrant(o *StartOptions) error {
 }
 
 // Close ends the background work, sends what waits for at most 5 seconds, and closes the spool [SDK-7].
+// If a run has waited in vain less than a slot ago, a server has a tenth of a second for its first answer [APP-4].
 // Usage that was not sent stays on disk for the next run: Close then returns [ErrUnsent]. Problem gets the
 // error too, since a deferred Close drops it. Further calls do nothing.
 func (a *App) Close() (err error) {
@@ -217,9 +224,7 @@ func (a *App) Close() (err error) {
 var ErrUnsent = errors.New(sentences.Unsent)
 
 func (a *App) sendLast() error {
-	ctx, cancel := context.WithTimeout(context.Background(), timing.LastSend)
-	defer cancel()
-	if err := a.Finish(ctx); err != nil && a.Unsent() > 0 && !a.expected(err) {
+	if err := a.FinishSoon(context.Background()); err != nil && a.Unsent() > 0 && !a.expected(err) {
 		return fmt.Errorf("%w: %w", ErrUnsent, err)
 	} else if refused(err) {
 		return err

@@ -49,11 +49,8 @@ func newStream(o *Options, f *folder) (*stream, error) {
 	if o.User != "" {
 		f.kept.State.User, f.kept.State.Device = protocol.UserName(o.User), o.device
 	}
-	co := client.Options{
-		LicenseKey: o.key().text, Vendor: o.Vendor, Label: o.Label, Timeout: o.Timeout, Exchange: o.Exchange,
-		Terms: protocol.TermCredit, Machine: o.machine, State: f.kept.State, Keep: f.keep,
-		User: f.kept.State.User, // the folder may be that of another user
-	}
+	co := o.clientOptions(f.kept.State)
+	co.Terms, co.Keep = protocol.TermCredit, f.keep
 	heard := &news{}
 	co.Answered, co.Decided = o.answered, heard.decided
 	c, err := client.New(co)
@@ -77,6 +74,15 @@ func newStream(o *Options, f *folder) (*stream, error) {
 		folder: f, client: c, options: *o, before: f.newest(), opened: c.Now(), since: machine.BootClock(),
 		unfit: unfit, news: heard,
 	}, nil
+}
+
+// clientOptions are those of a client that stores nothing.
+func (o *Options) clientOptions(state client.State) client.Options {
+	return client.Options{
+		LicenseKey: o.key().text, Vendor: o.Vendor, Label: o.Label, Timeout: o.Timeout, Exchange: o.Exchange,
+		Machine: o.machine, State: state,
+		User: state.User, // the state may be that of another user
+	}
 }
 
 func slotOf(t time.Time) uint32 { return uint32(t.Unix() / protocol.SlotSeconds) }

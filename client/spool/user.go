@@ -4,13 +4,11 @@ import (
 	"cmp"
 	"context"
 	"encoding/hex"
-	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
 
-	"muster/client"
 	"muster/internal/files"
 	"muster/license"
 	"muster/protocol"
@@ -61,43 +59,4 @@ func (o *Options) otherParts() []string {
 		}
 	}
 	return slices.DeleteFunc(parts, func(dir string) bool { return dir == o.Dir })
-}
-
-// adoptOthers is adopt for the other parts. Their refusals and files say nothing about this application's
-// license, so it fails only when no server answers.
-func (s *Spool) adoptOthers(ctx context.Context) error {
-	for _, dir := range s.options.otherParts() {
-		other := &Spool{options: s.options, ofOthers: true}
-		other.options.Dir, other.options.User, other.options.answered = dir, "", nil
-		if !other.options.owes() {
-			continue
-		}
-		other.working.Store(s.own())
-		other.hurries.Store(s.hurries.Load())
-		err := other.adopt(ctx)
-		other.closeSender()
-		s.damaged(other.Damaged())
-		if errors.Is(err, client.ErrNoAnswer) && !refused(err) {
-			return err
-		}
-	}
-	return nil
-}
-
-// owes says whether one of the folders does. It takes no lock, and writes nothing.
-func (o *Options) owes() bool {
-	for n := 1; n <= foldersAll; n++ {
-		f := folder{path: o.folderPath(n), disk: o.Disk}
-		if f.look() == nil && f.owes() {
-			return true
-		}
-	}
-	return false
-}
-
-// owes says whether a folder has usage or a release to send. An unanswered check-in does not count: it would take a
-// seat for a user who has left.
-func (f *folder) owes() bool {
-	releases := func(ch client.Change) bool { return ch.Kind == protocol.KindRelease }
-	return f.unsent() > 0 || slices.ContainsFunc(f.kept.State.Queue, releases)
 }

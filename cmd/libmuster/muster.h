@@ -187,7 +187,7 @@ typedef struct muster_options {
   const char *deployment;  /* browser, mobile, server, desktop or embedded */
   const char *modules;     /* names with commas between: "QR, 1D" */
   const char *charge_way;  /* as in the license, such as "scan"; left out: any */
-  const char *validation;  /* an application id or process name, if the project asks for one */
+  const char *validation;  /* an application id for projects that ask for one; default: the process name */
   const char *client_uuid; /* "hard-bound": from this machine's ids, the same after a new installation;
                               or a UUID of yours; left out: a random one, kept in the directory */
   uint32_t instances;      /* instances that this device runs, for licenses by instance */

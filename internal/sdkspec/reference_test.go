@@ -50,7 +50,7 @@ var options = map[string][]declarations{
 	"Python": {{pyFiles + "_client.py", `^def start\(.*?^\)`, `^    (\w+):`, ""}},
 	"TypeScript": {{
 		tsFiles + "*.ts", `^export interface (Use|(Start|App|Call|CheckIn)?Options)\s[^{]*\{\n.*?^}`,
-		`^  (\w+)\??:`, "use hosted mayMove",
+		`^  (\w+)\??:`, "use hosted mayMove addressesOf home",
 	}},
 }
 
@@ -62,8 +62,8 @@ var calls = map[string][]declarations{
 	},
 	"C#": {{csFiles + "Client.cs", "", csMember, ""}},
 	"Go": {
-		{goFiles, "", `^func \(\w+ \*(?:Spool|App)\) ([A-Z]\w*)`, "FlushAdders WaitWithin"},
-		{goFiles, "", `^func (?:With|([A-Z]\w*))`, ""},
+		{goFiles, "", `^func \(\w+ \*(?:Spool|App)\) ([A-Z]\w*)`, "FinishSoon FlushAdders WaitWithin WorksOffline"},
+		{goFiles, "", `^func (?:With|([A-Z]\w*))`, "OnMachine"},
 	},
 	"Java": {{javaFiles + "Client.java", "", javaMethod, "toString"}},
 	"Python": {

@@ -75,6 +75,8 @@
         <artifactId>maven-compiler-plugin</artifactId>
         <version>3.14.0</version>
         <configuration>
+          <!-- The names of variables are in the jar of the sources. Here they would take a tenth of the room. -->
+          <debuglevel>source,lines</debuglevel>
           <compilerArgs>
             <!-- New compilers warn that Java 8 is old. -->
             <arg>-Xlint:all,-options</arg>

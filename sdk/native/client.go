@@ -444,7 +444,10 @@ func Find(id uint64) (*Client, *Fault) {
 func (c *Client) sendLast(timeout time.Duration) *Fault {
 	_ = c.spool.FlushAdders() // before any wait for a server; Finish tells what fails
 	bad := c.call(timeout, func(ctx context.Context) error {
-		c.background.stop() // it may be waiting for a server
+		c.background.stop()             // it may be waiting for a server
+		if timeout == timing.LastSend { // the default of all languages
+			return c.spool.FinishSoon(ctx)
+		}
 		return c.spool.Finish(ctx)
 	})
 	if bad != nil && c.spool.Unsent() == 0 && (bad.away() || bad.Code == Code(protocol.SeatFreed)) {

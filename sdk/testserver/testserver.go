@@ -222,6 +222,52 @@ func (s *Server) Uses(id string) (uses uint64, err error) {
 	return it.Usage.Uses.Load(), nil
 }
 
+// Seats is how many seats of an item are held.
+func (s *Server) Seats(id string) (seats uint64, err error) {
+	it, err := s.find(id)
+	if err != nil {
+		return 0, err
+	}
+	return it.Usage.Held.Load(), nil
+}
+
+// Charged is what the server has counted of an item for one project.
+func (s *Server) Charged(project, id string) (uses uint64, err error) {
+	it, err := s.find(id)
+	if err != nil {
+		return 0, err
+	}
+	err = s.Edit(func(c *engine.Core) error {
+		p, ok := c.Catalog().Project(project)
+		if !ok {
+			return fmt.Errorf("the test server has no project %q", project)
+		}
+		for _, n := range c.Totals(engine.Scope{Item: it.Ordinal, Project: p.Ordinal}).Uses {
+			uses += n
+		}
+		return nil
+	})
+	return uses, err
+}
+
+// AddProject makes a further project with an item, and returns its id.
+func (s *Server) AddProject(name, id string) (project string, err error) {
+	it, err := s.find(id)
+	if err != nil {
+		return "", err
+	}
+	err = s.Edit(func(c *engine.Core) error {
+		p, err := c.Edit.CreateProject(s.Key().OrganizationID, "", name)
+		if err != nil {
+			return err
+		}
+		project = p.ID
+		_, err = c.EditProject(project, catalog.ProjectEdit{Items: []uint32{it.Ordinal}})
+		return err
+	})
+	return project, err
+}
+
 func (s *Server) find(id string) (*catalog.Item, error) {
 	for _, it := range s.sim().Core.Catalog().Items {
 		if it != nil && it.Terms.ID == id {

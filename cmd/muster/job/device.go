@@ -11,6 +11,7 @@ import (
 
 	"muster/client"
 	"muster/client/spool"
+	"muster/internal/machine"
 	"muster/internal/sdkspec/timing"
 	"muster/internal/unsigned"
 	"muster/license"
@@ -25,6 +26,8 @@ type device struct {
 	user string
 	// person says that the seat belongs to the user [USER-1]. Otherwise the user is only a part of the label.
 	person bool
+	// process is the name under which a surrounding job has asked.
+	process string
 }
 
 type deviceKind int
@@ -89,6 +92,7 @@ func overlay(u, flags client.Use) client.Use {
 // join makes this command a part of a job. It trusts only the job's vendor keys, unless it has its own.
 func (r *request) join(parent device) (err error) {
 	r.parent, r.use, r.user = &parent, parent.use, parent.user
+	machine.ActFor(parent.process)
 	words := strings.Fields(os.Getenv(vendorVariable))
 	if len(r.vendorKeys) == 0 && len(words) > 0 {
 		r.vendor, err = vendorRing(words)

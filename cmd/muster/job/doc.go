@@ -10,7 +10,8 @@
 //   - request.go: the flags that both commands share; exit.go: their errors and exit codes
 //   - project.go: the product and its charge ways; device.go: the devices that a command can be
 //   - run.go: the command run; search.go: the choice of a job's device; seat.go: its seat
+//   - watch.go: what follows the end of its grant
 //   - pool.go: the directories of jobs; former.go: those of release 1.0.0
-//   - supervisor.go: a job's processes and signals; children.go, witness.go and process_*.go serve it
+//   - supervisor.go: a job's processes and signals; children.go, pause.go, witness.go and process_*.go serve it
 //   - use.go: the command use
 package job

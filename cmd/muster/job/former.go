@@ -2,11 +2,11 @@ package job
 
 import (
 	"errors"
-	"os"
 	"path/filepath"
-	"syscall"
+	"runtime"
 
 	"muster/client/spool"
+	"muster/internal/files"
 )
 
 // Release 1.0.0 made each job a device under every license. So its directories in the pool may hold device seats and
@@ -20,7 +20,7 @@ const (
 )
 
 // markChecked notes that a directory holds nothing for the machine. A failure only means another try.
-func markChecked(dir string) { _ = os.WriteFile(dir+checkedSuffix, nil, 0o600) }
+func markChecked(dir string) { _ = writeFile(dir+checkedSuffix, nil) }
 
 // formerNames lists the directories that may hold a device seat or credit.
 func (p pool) formerNames() (names []string) {
@@ -32,7 +32,7 @@ func (p pool) formerNames() (names []string) {
 	return names
 }
 
-// promoteFormer moves the first former directory to the machine's, if that is empty. After a failure, as on Windows,
+// promoteFormer moves the first former directory to the machine's, if that is empty. After a failure, and on Windows,
 // it serves as the other former directories do.
 func (p pool) promoteFormer(machineDir string) {
 	if !isEmpty(machineDir) {
@@ -43,7 +43,7 @@ func (p pool) promoteFormer(machineDir string) {
 		return
 	}
 	if e, err := p.lock(names[0]); err == nil {
-		moved := syscall.Rename(e.path, machineDir) == nil // os.Rename refuses to replace an empty directory
+		moved := runtime.GOOS != "windows" && files.InHome(e.path).Rename(e.path, machineDir) == nil
 		e.leave(moved)
 	}
 }

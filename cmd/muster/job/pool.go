@@ -13,6 +13,7 @@ import (
 	"muster/client"
 	"muster/client/spool"
 	"muster/internal/files"
+	"muster/internal/machine"
 )
 
 // pool is the folder of a product's jobs. It has as many entries as jobs ever ran or waited at once.
@@ -43,10 +44,11 @@ func openPool(key, product string) (pool, error) {
 // record describes a job to the commands inside of it, and to the job that finds it abandoned.
 type record struct {
 	client.Use
-	Dir    string `json:"dir,omitempty"` // of its device, relative to the pool; "" is that of the entry
-	User   string `json:"user,omitempty"`
-	Person bool   `json:"person,omitempty"` // see [device]
-	PID    int    `json:"pid,omitempty"`    // of its "muster run"
+	Dir     string `json:"dir,omitempty"` // of its device, relative to the pool; "" is that of the entry
+	User    string `json:"user,omitempty"`
+	Person  bool   `json:"person,omitempty"`  // see [device]
+	Process string `json:"process,omitempty"` // the name under which it asks
+	PID     int    `json:"pid,omitempty"`     // of its "muster run"
 }
 
 // entry is a place in the pool that this process has locked.
@@ -58,7 +60,7 @@ type entry struct {
 func (p pool) path(name string) string { return filepath.Join(string(p), name) }
 
 func (p pool) lock(name string) (*entry, error) {
-	lock, err := files.OS{}.Lock(p.path(name) + lockSuffix)
+	lock, err := lockFile(p.path(name) + lockSuffix)
 	if err != nil {
 		return nil, err
 	}
@@ -122,7 +124,7 @@ func (p pool) abandoned() *entry {
 
 // lockNested keeps other jobs out of a directory, in case that this job outlives its parent.
 func (e *entry) lockNested(dir string) (io.Closer, error) {
-	return files.OS{}.Lock(filepath.Join(dir, nestedPrefix+filepath.Base(e.path)))
+	return lockFile(filepath.Join(dir, nestedPrefix+filepath.Base(e.path)))
 }
 
 func hasNestedJob(dir string) bool {
@@ -141,34 +143,47 @@ func (e *entry) write(d device) error {
 	if err != nil {
 		return err
 	}
-	text, err := json.Marshal(record{d.use, dir, d.user, d.person, os.Getpid()})
+	text, err := json.Marshal(record{d.use, dir, d.user, d.person, machine.ProcessName(), os.Getpid()})
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(e.path+useSuffix, text, 0o600)
+	return writeFile(e.path+useSuffix, text)
 }
 
 // readJob reads the record of an entry.
 func readJob(path string) (d device, pid int, err error) {
-	text, err := os.ReadFile(path + useSuffix)
+	text, err := readFile(path + useSuffix)
 	if err != nil {
 		return d, 0, err
 	}
 	r := record{Dir: filepath.Base(path)}
 	err = json.Unmarshal(text, &r)
 	d = device{kind: parentDevice, dir: filepath.Join(filepath.Dir(path), r.Dir)}
-	d.use, d.user, d.person = r.Use, r.User, r.Person
+	d.use, d.user, d.person, d.process = r.Use, r.User, r.Person, r.Process
 	return d, r.PID, err
 }
 
 // leave unlocks the entry. If it may still have a seat, it is abandoned from now on.
 func (e *entry) leave(seatless bool) (free bool) {
 	defer e.lock.Close()
-	return seatless && os.Remove(e.path+useSuffix) == nil
+	return seatless && files.InHome(e.path).Remove(e.path+useSuffix) == nil
+}
+
+func lockFile(path string) (io.Closer, error) { return files.InHome(path).Lock(path) }
+
+func readFile(path string) ([]byte, error) { return files.InHome(path).Read(path) }
+
+func writeFile(path string, data []byte) error {
+	f, err := files.InHome(path).Create(path)
+	if err != nil {
+		return err
+	}
+	_, err = f.Write(data)
+	return errors.Join(err, f.Close())
 }
 
 func isLocked(path string) bool {
-	lock, err := files.OS{}.Lock(path)
+	lock, err := lockFile(path)
 	if err == nil {
 		_ = lock.Close()
 	}

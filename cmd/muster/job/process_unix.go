@@ -58,7 +58,13 @@ func inOwnGroup(pid int) bool {
 // send signals a process, which may just have ended.
 func send(pid int, s syscall.Signal) { _ = unix.Kill(pid, s) }
 
+const canPause = true
+
+func suspend(pid int) { send(pid, unix.SIGSTOP) }
+
 func resume(pid int) { send(pid, unix.SIGCONT) }
+
+func resumeProgram(program *os.Process) { _ = program.Signal(unix.SIGCONT) }
 
 func collectZombie(pid int) { _, _ = unix.Wait4(pid, nil, unix.WNOHANG, nil) }
 

@@ -25,10 +25,15 @@ func catchSignals() <-chan os.Signal {
 
 const shell = ""
 
+// canPause is false: Windows has no documented call that pauses a process.
+const canPause = false
+
 func fromTerminal(os.Signal) bool    { return true }
 func inOwnGroup(int) bool            { return true }
 func adoptOrphans() <-chan os.Signal { return nil }
 func send(int, syscall.Signal)       {}
+func suspend(int)                    {}
+func resumeProgram(*os.Process)      {}
 func resume(int)                     {}
 func collectZombie(int)              {}
 

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -28,30 +27,49 @@ func (r *request) listItems(ctx context.Context, hurry bool) ([]client.ItemSeats
 	if r.listed != nil {
 		return r.listed.items, r.listed.err
 	}
+	r.listed = &itemList{}
+	ask := func(ctx context.Context) error {
+		list, err := client.Seats(ctx, client.SeatsOptions{LicenseKey: r.key, Product: r.use.Product})
+		if err == nil {
+			r.listed.items = list.Items
+		}
+		return err
+	}
 	if hurry {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, briefly)
-		defer cancel()
+		r.listed.err = r.patience.Wait(ctx, briefly, ask)
+	} else {
+		r.listed.err = ask(ctx)
 	}
-	list, err := client.Seats(ctx, client.SeatsOptions{LicenseKey: r.key, Product: r.use.Product})
-	r.listed = &itemList{err: err}
-	if err == nil {
-		r.listed.items = list.Items
-	}
-	return r.listed.items, err
+	return r.listed.items, r.listed.err
 }
 
-// findDirectories finds the product, and makes its directories.
-func (r *request) findDirectories(ctx context.Context) (err error) {
+// inDirectories finds the product, makes its directories, and calls try. In a home that several machines share, it
+// may call again with another directory for this machine.
+func (r *request) inDirectories(ctx context.Context, try func() error) (err error) {
 	if err := r.findProduct(ctx); err != nil {
 		return err
 	}
-	r.machineDir, err = spool.DefaultDir(r.key, r.use.Product)
-	if err != nil || license.IsDeviceLicense(r.key) {
+	if r.machineDir, err = spool.DefaultDir(r.key, r.use.Product); err != nil {
 		return err
 	}
-	r.pool, err = openPool(r.key, r.use.Product)
-	return err
+	if license.IsDeviceLicense(r.key) {
+		return try()
+	}
+	if r.pool, err = openPool(r.key, r.use.Product); err != nil {
+		return err
+	}
+	if r.user != "" {
+		return try()
+	}
+	return spool.OnMachine(r.machineDir, func(dir string) error {
+		r.machineDir = dir
+		return try()
+	})
+}
+
+// commandsDir is the directory with what the commands know of the project.
+func (r *request) commandsDir() (string, error) {
+	return spool.DefaultDir(r.key, "muster commands") // no product has a blank
 }
 
 // findProduct fills in the project's only product, unless one is named.
@@ -62,12 +80,12 @@ func (r *request) findProduct(ctx context.Context) error {
 	if license.IsDeviceLicense(r.key) {
 		return remote.Usage("a device license needs --product")
 	}
-	dir, err := spool.DefaultDir(r.key, "muster commands") // no product has a blank
+	dir, err := r.commandsDir()
 	if err != nil {
 		return err
 	}
 	path := filepath.Join(dir, "product")
-	known, _ := os.ReadFile(path)
+	known, _ := readFile(path)
 	items, err := r.listItems(ctx, len(known) > 0)
 	products := productsOf(items)
 	switch {
@@ -106,7 +124,7 @@ func (r *request) chargeWays(ctx context.Context) (ways []license.ChargeWay) {
 		r.rememberWays(ways)
 		return ways
 	}
-	known, _ := os.ReadFile(r.pool.path(waysName))
+	known, _ := readFile(r.pool.path(waysName))
 	if json.Unmarshal(known, &ways) != nil {
 		return nil
 	}
@@ -132,11 +150,12 @@ func (r *request) rememberWays(ways []license.ChargeWay) {
 
 // remember updates a file, unless another process does so now. A failure only means that the server is asked again.
 func remember(path, text string) {
-	if known, _ := os.ReadFile(path); string(known) == text {
+	disk := files.InHome(path)
+	if known, _ := disk.Read(path); string(known) == text {
 		return
 	}
-	if lock, err := (files.OS{}).Lock(path + lockSuffix); err == nil {
+	if lock, err := disk.Lock(path + lockSuffix); err == nil {
 		defer lock.Close()
-		_ = files.Replace(files.OS{}, path, []byte(text))
+		_ = files.Replace(disk, path, []byte(text))
 	}
 }

@@ -12,7 +12,9 @@ import (
 	"muster/client"
 	"muster/client/spool"
 	"muster/cmd/muster/operator"
+	"muster/internal/files"
 	"muster/internal/input"
+	"muster/internal/patience"
 	"muster/internal/remote"
 	"muster/internal/sdkspec/sentences"
 	"muster/internal/unsigned"
@@ -32,8 +34,9 @@ type request struct {
 	vendorKeys []string
 	user       string
 
-	vendor *license.KeyRing
-	stderr io.Writer
+	vendor   *license.KeyRing
+	stderr   io.Writer
+	patience *patience.Run
 
 	parent     *device // of the surrounding job
 	listed     *itemList
@@ -49,7 +52,8 @@ func (r *request) addFlags(cmd *cobra.Command) {
 	f.Uint32Var(&r.use.Version, "product-version", 0, "major version, for a license that names versions")
 	f.StringVar(&r.use.Edition, "edition", "", "edition, for a license that names one")
 	f.StringVar(&r.use.Deployment, "deployment", "", "server, desktop or embedded, for a license that names one")
-	f.StringVar(&r.use.Validation, "validation", "", "process name, for a project that allows only some")
+	f.StringVar(&r.use.Validation, "validation", "",
+		`name for a project that allows only some processes (default: that of the job's program, or "muster")`)
 	f.StringVar(&r.user, "user", "", "name of the person, for named users and allow lists (default: none)")
 	f.StringSliceVar(&r.use.Modules, "modules", nil, "modules that the license must have")
 	f.StringSliceVar(&r.vendorKeys, "vendor-key", nil,
@@ -69,9 +73,13 @@ func (r *request) readKeys(cmd *cobra.Command) (err error) {
 	if err := client.CheckKey(r.key); err != nil {
 		return err
 	}
-	if key, err := license.ParseLicenseKey(r.key); err == nil {
-		r.key = key.String() // without the text around it
+	notes := ""
+	key, err := license.ParseLicenseKey(r.key)
+	if err == nil {
+		r.key = key.String()       // without the text around it
+		notes, _ = r.commandsDir() // without one, each run waits for a missing server
 	}
+	r.patience = patience.NewRun(files.InHome(notes), notes, key)
 	if !cmd.Flags().Changed("vendor-key") {
 		r.vendor = license.AnyVendor(unsigned.Accepted{})
 		return nil

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"muster/internal/machine"
 	"muster/internal/remote"
 	"muster/license"
 )
@@ -53,8 +54,12 @@ without a seat. On macOS, start a script's last command with exec.
 A signal to the whole job arrives once. It can arrive twice without /bin/sh, or in a process that has left the process
 group. In a terminal's foreground, SIGINT and SIGQUIT reach the program only from the keyboard.
 
-If the license is lost, as after a revocation or an outage that outlasts the grant, the job gets SIGTERM, and
-SIGKILL 10 seconds later. With --keep-running it goes on, and queues for a seat again.
+If the grant ends, as under a closed lid or in an outage, the job is paused until it has a seat again. It waits as long
+as --wait says; by default up to 3 minutes for the server, and without limit for a seat. Windows can't pause a job, and
+waits 3 seconds. If the time is over or the license is revoked, the job gets SIGTERM, and SIGKILL 10 seconds later.
+With --keep-running it is neither paused nor ended, and queues for a seat again.
+
+A project that allows only some processes has to list the program's name, or "muster".
 
 If "muster run" is killed, Linux kills the program but not its children, and Windows ends them all. On macOS they go
 on. Once all have ended, the next job on this machine takes over the seat. Otherwise the seat ends with its grant.
@@ -116,6 +121,7 @@ func (r *runner) prepare(cmd *cobra.Command, args []string) error {
 		return cannotStart(err)
 	}
 	r.program = &exec.Cmd{Path: path, Args: args, Stdin: cmd.InOrStdin(), Stdout: cmd.OutOrStdout(), Stderr: r.stderr}
+	machine.ActFor(args[0])
 	return r.joinParent()
 }
 
@@ -136,7 +142,7 @@ func (r *runner) getSeat() (s *seat, signal os.Signal, err error) {
 	go func() {
 		defer close(done)
 		f := search{request: &r.request, began: time.Now(), wait: r.wait, patient: r.waitGiven}
-		s, err = f.find(ctx)
+		s, err = f.findByEitherName(ctx)
 	}()
 	select {
 	case signal = <-r.signals:
@@ -152,19 +158,19 @@ func (r *runner) runProgram(s *seat) (os.Signal, error) {
 	// Linux sends the parent-death signal when the thread ends that has started the program.
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
-	lost := make(chan error, 1)
-	defer s.hold(func(reason error) { r.noteLoss(reason, lost) })()
+	changes := make(chan change)
+	defer s.hold(func(ctx context.Context) { r.watch(ctx, s, changes) })()
 	r.program.Env = append(os.Environ(), keyVariable+"="+r.key, jobVariable+"="+s.entry.path,
 		vendorVariable+"="+r.vendorWords())
 	untie, err := tie(r.program, s.entry.lock)
 	if err != nil {
 		return nil, fmt.Errorf("the program can't be tied to its seat: %w", err)
 	}
-	return r.supervise(lost, untie)
+	return r.supervise(changes, untie)
 }
 
-func (r *runner) supervise(lost <-chan error, untie func()) (os.Signal, error) {
-	v := &supervisor{program: r.program, signals: r.signals, lost: lost}
+func (r *runner) supervise(changes <-chan change, untie func()) (os.Signal, error) {
+	v := &supervisor{program: r.program, signals: r.signals, changes: changes}
 	leftBehind, err := v.run()
 	if !v.interrupted {
 		untie()
@@ -176,17 +182,6 @@ func (r *runner) supervise(lost <-chan error, untie func()) (os.Signal, error) {
 		return nil, err
 	}
 	return outcome(v.program.ProcessState)
-}
-
-func (r *runner) noteLoss(reason error, lost chan<- error) {
-	if r.keepRunning {
-		r.warn(fmt.Errorf("the program goes on without a license: %w", reason))
-		return
-	}
-	select {
-	case lost <- reason:
-	default:
-	}
 }
 
 // outcome is the signal that has ended a process, or else its [Ended]; both are nil after a success.

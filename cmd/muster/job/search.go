@@ -10,6 +10,7 @@ import (
 
 	"muster/client"
 	"muster/client/spool"
+	"muster/internal/machine"
 	"muster/internal/sdkspec/timing"
 	"muster/license"
 	"muster/protocol"
@@ -29,6 +30,20 @@ type wrongDevice license.ChargeWay
 
 func (w wrongDevice) Error() string {
 	return fmt.Sprintf("the license has changed to %s: start the job again", license.ChargeWay(w))
+}
+
+// findByEitherName asks under the name of the program, and then under that of this command.
+func (f *search) findByEitherName(ctx context.Context) (*seat, error) {
+	s, refusal := f.find(ctx)
+	if client.CodeOf(refusal) != protocol.ValidationMismatch || f.use.Validation != "" {
+		return s, refusal
+	}
+	machine.ActFor("")
+	s, err := f.find(ctx)
+	if client.CodeOf(err) == protocol.ValidationMismatch {
+		return nil, refusal
+	}
+	return s, err
 }
 
 // find returns a seat with a grant.
@@ -56,10 +71,15 @@ func (f *search) left() time.Duration {
 	return max(f.wait-time.Since(f.began).Truncate(time.Second), 0)
 }
 
-func (f *search) findOnce(ctx context.Context) (*seat, error) {
-	if err := f.findDirectories(ctx); err != nil {
-		return nil, err
-	}
+func (f *search) findOnce(ctx context.Context) (s *seat, err error) {
+	err = f.inDirectories(ctx, func() (err error) {
+		s, err = f.takeBest(ctx)
+		return err
+	})
+	return s, err
+}
+
+func (f *search) takeBest(ctx context.Context) (*seat, error) {
 	if f.parent != nil {
 		s, err := f.takeAny(ctx, []device{*f.parent})
 		if !needsOtherItem(err) && !errors.As(err, new(wrongDevice)) {

@@ -11,6 +11,7 @@ import (
 
 	"muster/client"
 	"muster/client/spool"
+	"muster/internal/errno"
 	"muster/internal/sdkspec/timing"
 	"muster/license"
 	"muster/protocol"
@@ -71,7 +72,9 @@ func (s *seat) openDevice(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	if err := s.entry.write(s.device); err != nil {
+	if err := s.entry.write(s.device); errno.DiskFull(err) { // [APP-6]
+		s.warn(fmt.Errorf("the commands inside of the job will not find it: %w", err))
+	} else if err != nil {
 		return err
 	}
 	s.spool, err = s.open(ctx, s.device)
@@ -91,19 +94,35 @@ func (s *seat) await(ctx context.Context, most time.Duration) error {
 	defer cancel()
 	startReaping := sync.OnceFunc(func() { reaping.Go(func() { s.reapWhileWaiting(ctx) }) })
 	wait := client.Wait{For: most, Position: func(position int) {
-		s.say("waiting for a seat, at position %d of the queue", position)
+		s.sayPosition(position)
 		startReaping()
 	}}
-	reach := time.Duration(0)
-	if s.spool.Valid() {
-		reach = briefly
-	}
 	isNew := s.spool.Grant() == nil
-	_, err := s.spool.WaitWithin(ctx, wait, reach)
+	err := s.checkIn(ctx, wait)
 	if err != nil && (refused(err) || !s.spool.Valid()) {
 		return markUnanswered(err)
 	}
 	return s.accept(s.spool.Grant(), isNew)
+}
+
+func (s *seat) checkIn(ctx context.Context, wait client.Wait) error {
+	reach := time.Duration(0)
+	if s.spool.WorksOffline() {
+		reach = briefly
+	}
+	ask := func(ctx context.Context) error {
+		_, err := s.spool.WaitWithin(ctx, wait, reach)
+		return err
+	}
+	if reach == 0 || wait.For > 0 {
+		return ask(ctx)
+	}
+	s.spool.Hurry()
+	return s.patience.Wait(ctx, briefly, ask)
+}
+
+func (s *seat) sayPosition(position int) {
+	s.say("waiting for a seat, at position %d of the queue", position)
 }
 
 // accept checks that a grant fits the device, and prints what the user has to know about it.
@@ -160,15 +179,15 @@ func (s *seat) reap(ctx context.Context) (done bool) {
 	return e.leave(done)
 }
 
-// hold renews the grant and reports use until stop is called. lost gets the reason each time the grant is gone.
-func (s *seat) hold(lost func(reason error)) (stop func()) {
+// hold renews the grant, reports use and runs watch, until stop is called.
+func (s *seat) hold(watch func(context.Context)) (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	var working sync.WaitGroup
 	count := s.slotCounter()
 	count()
 	working.Go(func() { s.spool.Run(ctx, s.warnOfNew()) })
 	working.Go(func() { every(ctx, look, count) })
-	working.Go(func() { s.watch(ctx, lost) })
+	working.Go(func() { watch(ctx) })
 	return func() {
 		cancel()
 		working.Wait()
@@ -188,37 +207,6 @@ func (s *seat) slotCounter() func() {
 		s.warn(s.spool.Add("", 1))
 	}
 }
-
-// watch calls lost when the grant is over and a last check-in has failed. That one helps after a suspend.
-func (s *seat) watch(ctx context.Context, lost func(reason error)) {
-	had := true
-	every(ctx, look, func() {
-		has := mayGoOn(s.spool.Reason())
-		if had && !has {
-			last, cancel := context.WithTimeout(ctx, briefly)
-			defer cancel()
-			_, err := s.spool.CheckIn(last)
-			reason := s.spool.Reason()
-			has = mayGoOn(reason)
-			if !has && ctx.Err() == nil {
-				lost(cmp.Or(err, reason))
-				s.queueAgain(ctx)
-			}
-		}
-		had = has
-	})
-}
-
-// queueAgain waits for a lost seat. After a failure, the background work still checks in once a slot.
-func (s *seat) queueAgain(ctx context.Context) {
-	if !s.queues && !s.onMachine() {
-		_, err := s.spool.WaitForSeat(ctx, client.Wait{For: noLimit})
-		s.queues = err == nil
-	}
-}
-
-// mayGoOn says whether a job keeps running. One whose credit is used up has paid for the work that it is doing.
-func mayGoOn(reason error) bool { return reason == nil || errors.Is(reason, client.ErrCredit) }
 
 // warnOfNew prints the problems of the background work. It leaves out those of the same kind as the last.
 func (s *seat) warnOfNew() func(error) {
@@ -252,11 +240,19 @@ func (s *seat) close() (settled bool) {
 	if !had {
 		s.spool.Hurry() // only a check-in whose answer was lost can have brought a seat
 	}
-	err := giveBack(context.Background(), s.spool)
+	err := s.finish(context.Background())
 	if err != nil && had && !s.spool.Borrowed() {
 		s.warn(fmt.Errorf("the next job on this machine sends the usage and takes over the seat: %w", err))
 	}
 	return err == nil
+}
+
+// finish gives the release of a seat its full time, since others may wait for it, unless the server is known to be away.
+func (s *seat) finish(ctx context.Context) error {
+	if holdsJobSeat(s.spool) && !s.patience.Away() {
+		return giveBack(ctx, s.spool)
+	}
+	return s.patience.Wait(ctx, timing.LastSend, func(ctx context.Context) error { return giveBack(ctx, s.spool) })
 }
 
 func (s *seat) unlock(settled bool) {

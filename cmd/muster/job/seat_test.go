@@ -44,7 +44,11 @@ func TestJobReportsWithItsRenewal(t *testing.T) { // [GRANT-1]
 			t.Fatal(err)
 		}
 		s := &seat{request: &request{stderr: t.Output()}, spool: sp}
-		stop := s.hold(func(reason error) { t.Errorf("the job lost its seat: %v", reason) })
+		stop := s.hold(func(ctx context.Context) {
+			if s.awaitEnd(ctx) {
+				t.Errorf("the job lost its seat: %v", sp.Reason())
+			}
+		})
 		time.Sleep(7 * slot)
 		stop()
 		reports, renewals := seconds[protocol.KindReport], seconds[protocol.KindCheckIn]

@@ -23,7 +23,7 @@ const (
 type supervisor struct {
 	program *exec.Cmd
 	signals <-chan os.Signal
-	lost    <-chan error
+	changes <-chan change
 
 	witness witness
 	foreign []int // children of a shell that has replaced itself with "muster run"
@@ -31,6 +31,8 @@ type supervisor struct {
 	interrupted bool         // by a signal or a lost license: the children then end with the program
 	terminated  map[int]bool // processes that have got SIGTERM
 	killAt      time.Time
+	overdue     <-chan time.Time // fires at killAt
+	paused      <-chan time.Time // fires when the pause is repeated; nil while the job runs
 	loss        error
 }
 
@@ -77,21 +79,26 @@ func isText(path string) bool {
 	return !bytes.Contains(start[:n], []byte{0})
 }
 
-// awaitProgram passes signals on until the program has ended. It ends the job if the license is lost.
+// awaitProgram passes signals on until the program has ended. It follows the changes of the license.
 func (v *supervisor) awaitProgram(childEnded <-chan os.Signal) error {
 	ended := make(chan error, 1)
 	go func() { ended <- v.program.Wait() }()
-	var kill, collect <-chan time.Time
+	defer v.unpause() // the children of a killed program
+	var collect <-chan time.Time
 	for {
 		select {
 		case s := <-v.signals:
 			v.passOn(s, v.program.Process)
+			if v.paused != nil && asksToEnd(s) {
+				v.endSoon()
+			}
 		case s := <-v.witness.ended:
 			v.witness.noteEnd(s)
-		case reason := <-v.lost:
-			v.endForLoss(reason)
-			kill = time.After(stopTime)
-		case <-kill:
+		case c := <-v.changes:
+			v.follow(c)
+		case <-v.paused:
+			v.pause()
+		case <-v.overdue:
 			_ = v.program.Process.Kill() // it may just have ended
 		case <-childEnded:
 			if collect == nil {
@@ -108,10 +115,10 @@ func (v *supervisor) awaitProgram(childEnded <-chan os.Signal) error {
 
 func (v *supervisor) endForLoss(reason error) {
 	v.loss = failure{fmt.Errorf("the program was ended, because its license is lost: %w", reason), ExitLost}
-	v.interrupted, v.lost, v.killAt = true, nil, time.Now().Add(stopTime)
 	children := v.children()
 	askToEnd(v.program.Process)
 	v.terminate(children)
+	v.endSoon()
 }
 
 // passOn sends a signal to the program, which is nil after its end. SIGTERM also goes to the children, since a shell

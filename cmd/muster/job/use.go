@@ -69,13 +69,10 @@ func (c *counter) run(cmd *cobra.Command, args []string) error {
 			return err
 		}
 	}
-	return c.countModule(cmd.Context())
+	return c.inDirectories(cmd.Context(), func() error { return c.countModule(cmd.Context()) })
 }
 
 func (c *counter) countModule(ctx context.Context) error {
-	if err := c.findDirectories(ctx); err != nil {
-		return err
-	}
 	err := c.countOnce(ctx)
 	if errors.Is(err, client.ErrNoModule) && !slices.Contains(c.use.Modules, c.module) {
 		// Another item may have the module. Asking for it from the start would need a stored grant for each module.
@@ -112,7 +109,7 @@ func (c *counter) countFor(ctx context.Context, d device) error {
 	if err != nil {
 		return err
 	}
-	err = askServer(ctx, s)
+	err = c.askServer(ctx, s)
 	if err == nil {
 		err = c.add(ctx, s)
 		c.finish(s, d)
@@ -206,19 +203,22 @@ func (tooFewLeft) Unwrap() error { return client.ErrCredit }
 
 // askServer checks in also under a stored grant, which would hide for days that the quota is used up. The waiting
 // usage goes first, since it may be what uses it up.
-func askServer(ctx context.Context, s *spool.Spool) error {
-	bounded, cancel := ctx, func() {}
-	if s.Valid() {
+func (c *counter) askServer(ctx context.Context, s *spool.Spool) (err error) {
+	ask := func(ctx context.Context) error {
+		covered := !s.Valid() && s.WorksOffline() // only a check-in takes that grant
+		if s.Grant() != nil {
+			if err := s.Send(ctx); errors.Is(err, client.ErrNoAnswer) && !covered {
+				return err
+			}
+		}
+		_, err := s.CheckIn(ctx)
+		return err
+	}
+	if s.WorksOffline() {
 		s.Hurry()
-		bounded, cancel = context.WithTimeout(ctx, briefly)
-	}
-	defer cancel()
-	var err error
-	if s.Grant() != nil {
-		err = s.Send(bounded)
-	}
-	if !errors.Is(err, client.ErrNoAnswer) {
-		_, err = s.CheckIn(bounded)
+		err = c.patience.Wait(ctx, briefly, ask)
+	} else {
+		err = ask(ctx)
 	}
 	switch reason := s.Reason(); {
 	case ctx.Err() != nil || refused(err):
@@ -235,7 +235,7 @@ func askServer(ctx context.Context, s *spool.Spool) error {
 func (c *counter) finish(s *spool.Spool, d device) {
 	ctx, cancel := context.WithTimeout(context.Background(), timing.LastSend)
 	defer cancel()
-	err := s.Finish(ctx)
+	err := c.patience.Wait(ctx, timing.LastSend, s.Finish)
 	if g := s.Grant(); err == nil && d.kind == machineDevice && g != nil && g.ChargeWay.BySlot() && !s.Borrowed() {
 		err = s.Release(ctx)
 	}

@@ -21,6 +21,13 @@ const (
 	// NoSeatCameFree has the seconds waited and the last position.
 	NoSeatCameFree = "no seat came free within %s s; this device was at position %s of the queue"
 
+	// AllowProcess is the remedy of VALIDATION_MISMATCH for an application that names no value. It has the name.
+	AllowProcess = "have the operator add the process name \"%s\" to the project"
+	// NameNotTested follows a check that has passed without a validation value.
+	NameNotTested = "Not tested: only some process names, application ids or domains are served. Give yours as the validation value."
+	// OwnDirectory is the remedy for files that belong to another user. It has the directory.
+	OwnDirectory = "if the program ran as root before, run: sudo chown -R $USER '%s'"
+
 	// NoGrant is the reason before the first check-in, and after a release.
 	NoGrant       = "nothing was granted yet"
 	NoGrantRemedy = "check in first"

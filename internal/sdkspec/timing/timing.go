@@ -10,12 +10,21 @@ const (
 	StartRenewal = 2 * time.Second
 	// LastSend is how long the end of a program waits for a server [SDK-7].
 	LastSend = 5 * time.Second
+	// FirstAnswer is how long a start or an end waits for a server that was away less than a slot ago [APP-4].
+	FirstAnswer = 100 * time.Millisecond
+	// AwayAfter is the shortest wait without an answer that counts for this. A quicker failure delays nobody.
+	AwayAfter = 500 * time.Millisecond
+	// FirstAddress is the least time for an answer at the first address, if that leaves half to the others [APP-5].
+	FirstAddress = 2500 * time.Millisecond
 	// Look is how often the background work reads clock and directory. Timers stand still while a machine sleeps.
 	Look = 5 * time.Second
 	// RetryFirst is the first pause after a round without an answer. It doubles.
 	RetryFirst = time.Second
 	// RetryMax is the longest pause between two rounds of the background work, also after a refusal.
 	RetryMax = 3 * time.Minute
+	// RetryStopped is the longest pause after a round without an answer while the application can't work. With the
+	// time-out of that round, it asks again within 30 seconds.
+	RetryStopped = 20 * time.Second
 	// Refresh is how long a running application goes without an exchange that could bring a revision.
 	Refresh = 24 * time.Hour
 	// MainRetry is how long a client stays with a standby before it tries the main again [CLI-7].

@@ -45,7 +45,7 @@ namespace Muster
         /// <summary>As in the license, such as "scan"; without it: any.</summary>
         public string ChargeWay { get; set; }
 
-        /// <summary>An application id or process name, if the project asks for one.</summary>
+        /// <summary>An application id for projects that ask for one; default: the process name.</summary>
         public string Validation { get; set; }
 
         /// <summary>A UUID, or "hard-bound" to derive it from this machine; without it: one that is kept in Directory.</summary>

@@ -1,7 +1,7 @@
 /** Why an application can't reach its server, or gets no license: each address is tested step by step. */
 
 import { type CallOptions, throwIfAborted } from "./abort.js";
-import { random } from "./bytes.js";
+import { hex, random } from "./bytes.js";
 import { checkLicense, type Opener } from "./checklicense.js";
 import { releaseDay } from "./days.js";
 import { isDeviceLicense } from "./devicelicense.js";
@@ -13,6 +13,7 @@ import { type Address, type LicenseKey, parseLicenseKey } from "./licensekey.js"
 import { Link, NotServing } from "./link.js";
 import { encodeProbe, type Use } from "./messages.js";
 import { findLicense, type Shelf } from "./purchase.js";
+import { NAME_NOT_TESTED } from "./sentences.js";
 import { CALL_TIMEOUT_MS } from "./timing.js";
 import { userUuid } from "./user.js";
 
@@ -93,8 +94,15 @@ class AddressCheck {
     link.hurry();
     const timer = setTimeout(() => link.close(), this.options.timeout ?? CALL_TIMEOUT_MS);
     const use = { product: "", ...this.options };
-    const ask = () => link.exchange((id) => encodeProbe(id, this.#uuid, use));
-    const { answer } = await link.until(this.options.signal, ask).finally(() => clearTimeout(timer));
+    const probe = async (validation?: string) =>
+      (await link.exchange((id) => encodeProbe(id, this.#uuid, { ...use, validation }))).answer;
+    const ask = async () => {
+      const answer = await probe(use.validation);
+      const open = answer.kind === "verdict" && answer.code === 0 && !use.validation;
+      const unlisted = open ? await probe(hex(random(16))).catch(() => undefined) : undefined;
+      return { answer, restricted: unlisted?.kind === "verdict" && unlisted.code !== 0 };
+    };
+    const { answer, restricted } = await link.until(this.options.signal, ask).finally(() => clearTimeout(timer));
     if (answer.kind === "refused") throw refusal(answer.code);
     if (answer.kind !== "verdict") throw new Error(`an answer of the kind ${answer.kind}`);
     if (answer.code !== 0) throw refusal(answer.code, answer.itemName, use.product, answer.reason);
@@ -102,7 +110,8 @@ class AddressCheck {
       const what = `the vendor key does not fit the license item ${answer.itemName}`;
       return failed({ name: "project", what, remedy: "use the license key of a project with this vendor's license" });
     }
-    return { name: "quota", outcome: "passed", what: `the item ${answer.itemName} has room` };
+    const what = `the item ${answer.itemName} has room${restricted ? `. ${NAME_NOT_TESTED}` : ""}`;
+    return { name: "quota", outcome: "passed", what };
   }
 
   #fetch: typeof fetch = async (...request) => {

@@ -9,7 +9,7 @@ import { Counter, type Uses } from "./counter.js";
 import { DAY_MS, releaseDay, startOfDay } from "./days.js";
 import { Device } from "./device.js";
 import { isDeviceLicense, parseDeviceLicense } from "./devicelicense.js";
-import { closed, MusterError } from "./errors.js";
+import { closed, isDiskFull, MusterError } from "./errors.js";
 import { callSafely, type EventKind, Events, type Listener, type Situation } from "./events.js";
 import { type Grant, parseVendorKeys } from "./grant.js";
 import type { Holder } from "./holder.js";
@@ -17,10 +17,11 @@ import type { Hosted } from "./hosted.js";
 import { parseLicenseKey } from "./licensekey.js";
 import { Link } from "./link.js";
 import type { Use } from "./messages.js";
+import { Patience } from "./patience.js";
 import type { Platform } from "./platform.js";
 import { BRIEF_MS, SeatQueue } from "./queue.js";
 import { explain, isAway, isNoRoom, LIMIT_EXCEEDED, reasonOf } from "./reason.js";
-import { longPause, retryAtEnd, retryLimit, retryPause, Schedule } from "./schedule.js";
+import { longPause, retryAtEnd, retryLimit, retryPause, retryStopped, Schedule } from "./schedule.js";
 import { BUYER_SEAT_KEPT_REMEDY, SEAT_KEPT, SEAT_KEPT_REMEDY, UNSENT } from "./sentences.js";
 import { Sightings } from "./sightings.js";
 import { needsServer, Standalone } from "./standalone.js";
@@ -57,6 +58,8 @@ export interface Options {
   hosted?: Hosted;
   /** For the SDK itself: the license is hosted, though this client asks no portal. See `forOthers`. */
   mayMove?: boolean;
+  /** For the SDK itself: a newer license key of the same server, whose addresses count. */
+  addressesOf?: string;
 }
 
 /** The options of a client that only sends what another user or device has left, or a program that is ending. */
@@ -94,11 +97,12 @@ function holderOf(options: Options, platform: Platform, state: State): Holder {
     store: platform.store, state, clock, vendorKeys: [vendorKey].flat().flatMap(parseVendorKeys),
     use: { deployment: platform.deployment, ...options.use }, machine: platform.machine,
     board: platform.board, sharedUuid: platform.sharedUuid || state.user !== undefined, mayMove: options.mayMove,
-    isPage: platform.deployment === "browser",
+    isPage: platform.deployment === "browser", twins: platform.twins, processName: platform.processName,
   });
   if (isDeviceLicense(licenseKey)) return new Standalone(setup(), parseDeviceLicense(licenseKey));
   const listen = () => clock.listen();
-  const link = new Link({ licenseKey: parseLicenseKey(licenseKey), uuid: state.uuid, listen, fetch });
+  const key = { ...parseLicenseKey(licenseKey), addresses: parseLicenseKey(options.addressesOf ?? licenseKey).addresses };
+  const link = new Link({ licenseKey: key, uuid: state.uuid, listen, fetch, watchConnect: platform.watchConnect });
   return new Device(setup(), link, labelOf(options, state), options.hosted);
 }
 
@@ -119,6 +123,8 @@ export class Client {
   readonly #platform: Platform;
   readonly #counter: Counter;
   readonly #events: Events;
+  readonly #patience = new Patience();
+  readonly #began = performance.now();
   readonly #sightings = new Sightings();
   readonly #adders = new Set<Adder>();
   readonly #subscribers = new Set<() => void>();
@@ -271,12 +277,24 @@ export class Client {
    * would never renew in the background.
    */
   async getGrant(options: CheckInOptions = {}): Promise<void> {
-    if (!this.valid) await this.checkIn(options);
-    else if (this.#isDue() || this.#served?.hosted?.entered) await within(START_RENEWAL_MS, this.#work(options.signal));
+    const entered = this.#served?.hosted?.entered;
+    if (!this.valid) await this.#firstCheckIn(options);
+    else if (this.#isDue() || entered) await within(START_RENEWAL_MS, this.#work(options.signal, !entered));
     throwIfAborted(options.signal);
     if (!this.grant && timeToWait(options) > 0) await this.checkIn(options); // the renewal has ended the grant
     if (this.#served?.license.lost) throw this.#problem ?? this.reason;
     this.#queue.wanted ||= timeToWait(options) > 0;
+  }
+
+  /** A missing server gets only a moment where the grant of another use would serve. */
+  async #firstCheckIn(options: CheckInOptions): Promise<void> {
+    if (await this.#served?.coveringLicense()) {
+      this.#wanted = true;
+      const ask = (device: Device) => device.link.once(() => device.checkIn(), START_RENEWAL_MS);
+      await this.#contact((device) => this.#patience.run(device, () => ask(device)), options.signal, true)
+        .catch((error: unknown) => this.valid || timeToWait(options) > 0 || Promise.reject(error));
+    }
+    if (!this.valid) await this.checkIn(options);
   }
 
   /**
@@ -414,7 +432,7 @@ export class Client {
 
   /**
    * Stops. Sends what is counted before, for so many milliseconds at most; 0 sends nothing. What is left goes out at the
-   * next start.
+   * next start. By default, a server that was away less than three minutes ago has only a moment for its first answer.
    */
   async close(wait = LAST_SEND_MS): Promise<void> {
     if (this.#closed) return;
@@ -435,7 +453,10 @@ export class Client {
   /** Sends once more, without trying again where no server answers. */
   async #last(device: Device, wait: number): Promise<void> {
     device.link.hurry();
-    await within(wait, this.#turn(() => device.settle()));
+    const send = () => device.settle().catch((error: unknown) => {
+      if (error instanceof MusterError) this.#problem = error;
+    });
+    await within(wait, this.#turn(() => (wait === LAST_SEND_MS ? this.#patience.run(device, send) : send())));
     if (this.unsent === 0 || this.#borrows()) return;
     this.#onProblem?.(keptForNextRun());
   }
@@ -503,25 +524,40 @@ export class Client {
     const lasts = (this.grant?.activeUntil.getTime() ?? 0) - this.now;
     const refused = typeof this.#problem?.code === "number" || this.#problem?.code === "bad-code";
     if (refused) return Math.min(longPause(), lasts > 0 ? retryAtEnd(lasts) : Infinity);
-    if (this.#failures > 0) return Math.min(retryPause(this.#failures), retryLimit(lasts));
+    const most = this.valid || !this.#wanted ? Infinity : retryStopped();
+    if (this.#failures > 0) return Math.min(retryPause(this.#failures), retryLimit(lasts), most);
     const renewAt = this.#wanted && this.#served && !this.#queue.waits ? this.#served.renewAt : Infinity;
     return Math.min(longPause(), Math.max(1000, renewAt - this.now));
   }
 
-  async #work(signal?: AbortSignal): Promise<void> {
+  /**
+   * Whether a round of the background work could delay the end of a program that works without it. A program that
+   * has outlived a short run needs its renewal and its credit in time.
+   */
+  #holdsProgram(): boolean {
+    const { grant } = this;
+    if (!grant || !this.valid || !this.#onProblem || !this.#platform.watchConnect) return false;
+    const pressing = grant.activeUntil.getTime() - this.now < 2 * SLOT_MS || this.left < grant.credit / 2;
+    return !pressing || performance.now() - this.#began < LAST_SEND_MS;
+  }
+
+  async #work(signal?: AbortSignal, optional = this.#holdsProgram()): Promise<void> {
     this.#schedule.clear();
     if (!this.#served) return this.#watch();
     if (this.#queue.calls > 0) return this.#schedule.plan(BRIEF_MS); // a long contact would cost the place in the queue
     const { waits } = this.#queue;
     const work = async (device: Device) => {
-      await device.settle(); // reads what other tabs have done, too
+      // This reads what other tabs have done, too. A full disk stops no renewal.
+      await device.settle().catch((error: unknown) => (isDiskFull(error) && this.#isDue()) || Promise.reject(error));
       this.#events.look();
       if (this.#isDue()) await device.checkIn();
       else if (this.#wanted && !waits && device.stale) await device.refresh();
     };
     const once = (device: Device) => device.link.once(() => work(device), waits ? BRIEF_MS : undefined);
     const brief = this.#onProblem !== undefined || waits;
-    await this.#contact(brief ? once : work, signal, brief).catch((error: unknown) => {
+    const round = brief ? once : work;
+    const limited = (device: Device) => this.#patience.run(device, () => round(device));
+    await this.#contact(optional ? limited : round, signal, brief).catch((error: unknown) => {
       this.#report(error);
       if (isNoRoom(error) && this.#wanted && !this.#closed) void this.#queueAgain();
     });

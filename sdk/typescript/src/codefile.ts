@@ -1,10 +1,10 @@
 /** Keeps an activation code in Node: in a private file, which is replaced as a whole. */
 
-import { mkdir, readFile, rename, rm, writeFile } from "node:fs/promises";
+import { readFile, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { hex, random } from "./bytes.js";
-import { defaultParent } from "./home.js";
 import type { Shelf } from "./purchase.js";
+import { defaultParent, handOver, makeFolder } from "./statehome.js";
 
 /** Without a folder of the application, the files are beside the default folders. */
 export function fileShelf(dir: string | undefined): Shelf {
@@ -14,9 +14,10 @@ export function fileShelf(dir: string | undefined): Shelf {
       .catch((error: NodeJS.ErrnoException) => (error.code === "ENOENT" ? undefined : Promise.reject(error))),
     async setItem(name, text) {
       const draft = join(folder(), `${name}.${hex(random(8))}`);
-      await mkdir(folder(), { recursive: true, mode: 0o700 });
+      makeFolder(folder());
       try {
         await writeFile(draft, text, { mode: 0o600, flush: true });
+        handOver(draft);
         await rename(draft, join(folder(), name));
       } finally {
         await rm(draft, { force: true });

@@ -4,7 +4,7 @@ import type { Bytes } from "./bytes.js";
 import { equal } from "./bytes.js";
 import type { Uses } from "./counter.js";
 import { DAY_MS, nextStart } from "./days.js";
-import { MusterError, refusal } from "./errors.js";
+import { isDiskFull, MusterError, refusal } from "./errors.js";
 import { type Grant, peek, proofName, verifyGrant } from "./grant.js";
 import { Holder, type Setup } from "./holder.js";
 import type { Hosted } from "./hosted.js";
@@ -13,12 +13,15 @@ import { type Link, serverClock } from "./link.js";
 import { machineToBind } from "./machine.js";
 import {
   type Answer, type Body, CAUSE_REVOKED, type CheckIn, encodeChange, encodePing, encodeWait, isMetered, QUOTA_USED,
-  SEAT_STAYS, type Spot, TERM_CREDIT, TERM_ITEM_V2, TERM_LABEL, TERM_REASONS, TERM_REMAINING, type Wish,
+  SEAT_STAYS, type Spot, TERM_CREDIT, TERM_ITEM_V2, TERM_LABEL, TERM_PROCESS, TERM_REASONS, TERM_REMAINING, type Use,
+  type Wish,
 } from "./messages.js";
+import { MemoryStore } from "./platform.js";
 import { Presence } from "./presence.js";
-import { LIMIT_EXCEEDED, type Loss, narrow, SEAT_FREED } from "./reason.js";
+import { isAway, LIMIT_EXCEEDED, type Loss, narrow, SEAT_FREED } from "./reason.js";
 import { renewal } from "./schedule.js";
 import * as seat from "./seat.js";
+import { ALLOW_PROCESS } from "./sentences.js";
 import type { License } from "./state.js";
 import * as stream from "./state.js";
 import { PERIOD_SPREAD_MS, REFRESH_MS } from "./timing.js";
@@ -26,6 +29,7 @@ import { userMachine } from "./user.js";
 
 const VAIN_MAX = 8; // answers in a row that settle no change
 const WRONG_PASSWORD = 102;
+const VALIDATION_MISMATCH = 114;
 const LABEL_NOW = 2; // the label mark of a refusal that asks for the check-in again, with the label
 const IDENTITY_BYTES = 97; // of the server, at the start of a proof
 
@@ -61,6 +65,9 @@ export class Device extends Holder {
   #closed = false;
   #refreshed = 0; // the last exchange of this program that could bring a revision
   #revisionAsked = 0;
+  readonly #setup: Setup;
+  #spare: Device | undefined; // see #checkInUnstored
+  #unstored: License | undefined; // its grant, until the state can be written
   readonly #presence: Presence;
   readonly #sharedUuid: boolean;
   readonly #mayMove: boolean;
@@ -76,6 +83,7 @@ export class Device extends Holder {
 
   constructor(setup: Setup, readonly link: Link, readonly label: string, readonly hosted?: Hosted) {
     super(setup);
+    this.#setup = setup;
     this.#presence = new Presence(setup.state.uuid, setup.board);
     this.#sharedUuid = setup.sharedUuid === true;
     this.#mayMove = setup.mayMove === true || hosted !== undefined;
@@ -147,14 +155,24 @@ export class Device extends Holder {
 
   async adopt(state: stream.State): Promise<void> {
     this.state = state;
+    if (this.#unstored) stream.keepLicense(state, this.#unstored);
     await this.#takeGrant();
     if (!this.#closed) await this.#presence.show(this.item, this.grant?.activeUntil.getTime());
+  }
+
+  override async update<T>(change: (state: stream.State) => T, lax = false): Promise<T> {
+    const unstored = this.#unstored;
+    if (!unstored) return super.update(change, lax);
+    await this.store.update((s) => stream.keepLicense(s, unstored));
+    this.#unstored = undefined;
+    return super.update(change, lax);
   }
 
   async close(): Promise<void> {
     this.#closed = true;
     this.link.close();
     await this.#presence.show();
+    await this.#spare?.close();
   }
 
   async #takeGrant(): Promise<void> {
@@ -201,6 +219,7 @@ export class Device extends Holder {
       }
       if (answer.kind === "accepted") this.seatKept ||= ((answer.flags ?? 0) & SEAT_STAYS) !== 0;
       more = await this.update((s) => {
+        delete s.awayAt;
         const sent = s.changes.filter((c) => this.#mayBeAtFormerHost(c));
         if (this.#apply(s, sending, answer) && found) {
           const own = this.#asks(change); // else it was for another page's needs
@@ -314,18 +333,26 @@ export class Device extends Holder {
     };
   };
 
-  /** A stored change as it goes out now. An earlier version of the SDK may have stored it, with fewer terms. */
+  /** A stored change as it goes out now. Another machine may have stored it, or an earlier SDK with fewer terms. */
   #complete(body: Body, wish: Wish): Body {
     const { uuid, user, labelMark } = this.state;
     const ofUser = user && { userMachine: userMachine(uuid, user.device, machineToBind(this.machine)) };
     if (body.kind === "check-in") {
       // The server keeps one label for all machines of a user, so another machine may have replaced it.
       const label = this.#labelAsked || (user && labelMark) ? this.label : body.label;
-      return { ...body, label, terms: TERMS | (this.label ? TERM_LABEL : 0), ...wish, ...ofUser };
+      const validation = this.#processName(body.use);
+      const terms = TERMS | (this.label ? TERM_LABEL : 0) | (validation ? TERM_PROCESS : 0);
+      const use = validation ? { ...body.use, validation } : body.use;
+      return { ...body, use, label, terms, machine: machineToBind(this.machine), ...wish, ...ofUser };
     }
     if (body.kind === "release") return { ...body, ...ofUser };
     const own = body.item === this.item && this.grant !== undefined && isMetered(this.grant.chargeWay);
     return own || stream.remaining(this.state, body.item) !== undefined ? { ...body, terms: TERM_REMAINING } : body;
+  }
+
+  /** Stands in for a missing validation value. It is not stored, so a renamed program keeps its grant. */
+  #processName({ validation, deployment }: Use): string | undefined {
+    return validation || deployment === "browser" || deployment === "mobile" ? undefined : this.#setup.processName;
   }
 
   /** Sends a change, and again with the word that the server challenges it with. */
@@ -390,17 +417,57 @@ export class Device extends Holder {
     if (this.hosted) this.hosted.entered = false;
     try {
       [this.spot, this.#released] = [undefined, false];
-      const grant = await this.#askForGrant(wish);
+      const grant = await this.#askForGrant(wish).catch((error: unknown) => this.#checkInUnstored(wish, error));
       this.#noRoom = undefined;
       if (this.remaining) this.#quotaFull = false; // a revision or a new period has brought room
       return grant;
     } catch (error) {
+      if (error instanceof MusterError && isAway(error)) await this.#takeCoveringGrant();
       if (!(error instanceof MusterError) || typeof error.code !== "number") throw error;
+      const name = error.code === VALIDATION_MISMATCH && this.#processName(this.use);
       const noRoom = error.code === LIMIT_EXCEEDED;
       this.#noRoom = noRoom ? narrow(error, this.#lastGrant, this.use.chargeWay, this.spot !== undefined) : undefined;
       if (this.license.freed) await this.update((s) => this.#dropFreed(s));
-      throw this.#noRoom ?? error;
+      throw this.#noRoom ?? (name ? new MusterError(error.code, error.what, ALLOW_PROCESS(name)) : error);
     }
+  }
+
+  /**
+   * Gets a known device its grant while the disk is full [APP-6]. A stream whose answers are not stored would look like
+   * a clone in the next run, so this uses a second one. It shows no device key: the server forgets such streams first,
+   * and so keeps those that have usage. It takes no credit and no loan, which would be lost with the process.
+   */
+  async #checkInUnstored(wish: Wish, failure: unknown): Promise<Grant> {
+    const { uuid, user, stream: known, credits } = this.state;
+    if (!isDiskFull(failure) || !known || credits?.length || wish.borrowUntil) throw failure;
+    const store = new MemoryStore(uuid);
+    const state = Object.assign(store.state, { user });
+    const spare = (this.#spare ??= new Device({ ...this.#setup, store, state, board: undefined }, this.link, this.label));
+    const grant = await spare.checkIn(wish).finally(() => (this.spot = spare.spot));
+    this.#unstored = spare.license;
+    await this.adopt(this.state);
+    return grant;
+  }
+
+  /** A valid grant for another use, such as an earlier version, that covers this one too [APP-3]. */
+  async coveringLicense(): Promise<License | undefined> {
+    const ended = stream.hasLicense(this.state, this.#of) && this.license.grant.length === 0;
+    const end = ({ grant }: License) => peek(grant).activeUntil;
+    const others = (this.state.licenses ?? []).filter((l) => !l.freed && end(l) > this.clock.now());
+    for (const license of this.active || ended ? [] : others.sort((a, b) => end(b) - end(a))) {
+      const [project, { validation, instances = 0 }] = JSON.parse(license.of) as [string, Use];
+      const same = project === this.link.project && validation === this.use.validation
+        && instances >= (this.use.instances ?? 0); // the server checks these
+      const { grant } = same ? await this.#verify(license) : {};
+      if (grant && (grant.machine === 0n || this.hasMark(this.state.uuid, grant.machine))) return license;
+    }
+    return undefined;
+  }
+
+  /** Follows a check-in without an answer. That one stays in the state, so the server decides when it is back. */
+  async #takeCoveringGrant(): Promise<void> {
+    const license = await this.coveringLicense();
+    if (license) await this.update((s) => stream.keepLicense(s, { ...license, of: this.#of }));
   }
 
   /**
@@ -476,9 +543,11 @@ export class Device extends Holder {
 
   async #leave(): Promise<void> {
     await this.adopt(this.state); // first, so that one of two programs that release together finds no other
-    const othersRun = await this.#presence.anyRuns(this.item, this.clock.now());
-    const leaver = { of: this.#of, othersRun, sharedUuid: this.#sharedUuid };
+    const [{ item, state: { uuid } }, { twins }, now] = [this, this.#setup, this.clock.now()];
+    const [othersRun, twinHolds] = [await this.#presence.anyRuns(item, now), await twins?.hold(uuid, item, now)];
+    const leaver = { of: this.#of, othersRun, twinHolds, sharedUuid: this.#sharedUuid };
     await this.update((s) => seat.release(s, { ...leaver, ask: () => this.#ask(s) }));
+    if (seat.releases(this.state, item)) await twins?.endGrants(uuid, item);
   }
 
   /** Sends what has its number, without waiting for answers: the page is closing. The next visit settles it. */

@@ -46,6 +46,12 @@ export class MusterError extends Error {
 
 export const closed = (): MusterError => new MusterError("closed", "the client is closed", "open a new one");
 
+/** Whether an error or its cause says that the disk or the user's quota has no room. */
+export function isDiskFull(error: unknown): boolean {
+  const { code, cause } = (error ?? {}) as { code?: unknown; cause?: unknown };
+  return code === "ENOSPC" || code === "EDQUOT" || (cause !== undefined && isDiskFull(cause));
+}
+
 export const LARGER_QUOTA = "get a larger quota from the vendor";
 
 /** The texts of a refusal, by the cause that the server names [SOLD-2]. */

@@ -7,6 +7,7 @@
 
 import { existsSync } from "node:fs";
 import { Worker } from "node:worker_threads";
+import { dropClaims } from "./claim.js";
 import { type Client, forOthers, keptForNextRun } from "./client.js";
 import { isDeviceLicense } from "./devicelicense.js";
 import { ending, type Sender, whenIdle } from "./ending.js";
@@ -77,6 +78,7 @@ const sender: Sender = {
     return Promise.allSettled([...started].map(({ client }) => client.close()));
   },
   save() {
+    dropClaims();
     unsent = [...started].filter((entry) => save(entry) || entry.client.unsent > 0);
   },
   send(deadline) {

@@ -13,6 +13,9 @@ const read = (path: string): string => {
 
 const list = (folder: string): string[] => (existsSync(folder) ? readdirSync(folder).sort() : []);
 
+/** Differs with each start of the machine; "" outside of Linux. */
+export const bootId = (): string => read("/proc/sys/kernel/random/boot_id");
+
 /** How many disks or cards count. Each is one more chance to match the mark of another machine. */
 const PARTS_MAX = 64;
 

@@ -5,18 +5,19 @@
  * last. If a new program has made the folder another device meanwhile, the former device gets a file of its own.
  */
 
-import { existsSync, linkSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
-import { mkdir, open, readdir, readFile, rename, rm } from "node:fs/promises";
+import { existsSync, linkSync, rmSync, writeFileSync } from "node:fs";
+import { open, readdir, readFile, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { type Bytes, equal, hex, random } from "./bytes.js";
 import { withoutDoubtful } from "./doubt.js";
 import { decodeState, encodeState } from "./encoding.js";
-import { MusterError } from "./errors.js";
+import { isDiskFull, MusterError } from "./errors.js";
 import { draftName, holds, type Lock, release, takeLock } from "./lock.js";
 import { inTurn, type Store } from "./platform.js";
-import { DIRECTORY_DELETED, DIRECTORY_DELETED_REMEDY } from "./sentences.js";
+import { DIRECTORY_DELETED, DIRECTORY_DELETED_REMEDY, OWN_DIRECTORY } from "./sentences.js";
 import { newState, type State, unsent } from "./state.js";
+import { belowDefaultParent, checkLinks, handOver, makeFolder } from "./statehome.js";
 import { Tally } from "./tally.js";
 import { LOOK_MS } from "./timing.js";
 
@@ -47,7 +48,7 @@ const opened = new Set<FolderStore>();
  * chooses a former device, if the folder has it.
  */
 export async function openFolder(dir: string, former?: Bytes, first?: Bytes): Promise<Folder> {
-  await mkdir(dir, { recursive: true, mode: 0o700 });
+  makeFolder(dir);
   const name = former && existsSync(join(dir, formerFile(former))) ? formerFile(former) : FILE;
   const store = new FolderStore(dir, name, first);
   try {
@@ -58,6 +59,13 @@ export async function openFolder(dir: string, former?: Bytes, first?: Bytes): Pr
   }
   opened.add(store);
   return store;
+}
+
+/** Makes one change to the state of a folder. `first` is that of `openFolder`. */
+export async function changeFolder<T>(dir: string, first: Bytes | undefined, change: (state: State) => T): Promise<T> {
+  makeFolder(dir);
+  const store = new FolderStore(dir, FILE, first);
+  return store.update(change).finally(() => store.close());
 }
 
 /** The client UUIDs of a folder's former devices that have usage to send. */
@@ -77,11 +85,15 @@ const stored = new WeakSet<State>();
 /** Whether a changed state reaches the disk even if the event loop never runs again: its file is being renamed. */
 export const isStored = (state: State): boolean => stored.has(state);
 
-const peekState = (dir: string): Promise<State | undefined> =>
-  readFile(join(dir, FILE)).then(decodeState, () => undefined);
+/** The state in a folder, without its lock; undefined if there is none to read. */
+export const peekState = (dir: string): Promise<State | undefined> =>
+  readBytes(join(dir, FILE)).then((bytes) => bytes && decodeState(bytes), () => undefined);
 
-/** The client UUID in a folder; undefined if there is none to read. */
-export const uuidIn = async (dir: string): Promise<Uint8Array | undefined> => (await peekState(dir))?.uuid;
+/** The paths in a folder whose names begin with one of some prefixes; none if it is missing. */
+export async function entriesOf(dir: string, ...prefixes: string[]): Promise<string[]> {
+  const names = await readdir(dir).catch(() => []);
+  return names.filter((name) => prefixes.some((prefix) => name.startsWith(prefix))).map((name) => join(dir, name));
+}
 
 /** Whether the state in a folder has usage to send. */
 export async function hasUnsent(dir: string): Promise<boolean> {
@@ -90,6 +102,7 @@ export async function hasUnsent(dir: string): Promise<boolean> {
 }
 
 async function readBytes(path: string): Promise<Uint8Array | undefined> {
+  checkLinks(path);
   return readFile(path).catch((error) => (error.code === "ENOENT" ? undefined : Promise.reject(error)));
 }
 
@@ -103,6 +116,11 @@ const wasDeleted = (path: string): MusterError =>
   new MusterError("deleted", DIRECTORY_DELETED(path), DIRECTORY_DELETED_REMEDY);
 
 const isMissing = (error: unknown): boolean => (error as NodeJS.ErrnoException).code === "ENOENT";
+
+function remedyFor(cause: Error, dir: string): string {
+  const leftToRoot = (cause as NodeJS.ErrnoException).code === "EACCES" && belowDefaultParent(dir);
+  return `check free space and permissions, then try again${leftToRoot ? `; ${OWN_DIRECTORY(dir)}` : ""}`;
+}
 
 class FolderStore implements Folder {
   readonly keeps = true;
@@ -138,7 +156,11 @@ class FolderStore implements Folder {
     throw new MusterError("in-use", `other processes keep taking ${this.dir} from this one, which stands still for long`, "see why the machine or its disk is so slow");
   }
   async load(): Promise<State> {
-    const state = await this.#alone((lock) => this.#read(lock));
+    const unlocked = async (error: unknown) => { // a full disk may have no room for the lock's file
+      const bytes = isDiskFull(error) && (await readBytes(this.#path));
+      return bytes ? parse(this.#path, bytes) : Promise.reject(error);
+    };
+    const state = await this.#alone((lock) => this.#read(lock)).catch(unlocked);
     return state && !this.#deleted ? state : this.update((state) => state);
   }
   watch(watcher: Watcher): void {
@@ -162,9 +184,10 @@ class FolderStore implements Folder {
   restoreNow(): void {
     if (!this.#last || existsSync(this.#path)) return;
     const draft = join(this.dir, `restored-${hex(random(8))}.new`);
-    mkdirSync(this.dir, { recursive: true, mode: 0o700 });
+    makeFolder(this.dir);
     try {
       writeFileSync(draft, this.#claimCopy(this.#last.bytes), { mode: 0o600, flush: true });
+      handOver(draft);
       linkSync(draft, this.#path);
     } catch (error) {
       if (!existsSync(this.#path)) throw error; // else another process was faster
@@ -226,12 +249,12 @@ class FolderStore implements Folder {
       if (this.#closed) throw new MusterError("not-kept", "the client is closed", "open a new one");
       for (let tries = 0; ; tries++) {
         try {
-          if (tries > 0) await mkdir(this.dir, { recursive: true, mode: 0o700 });
+          if (tries > 0) makeFolder(this.dir);
           return await underLock(this.dir, work);
         } catch (cause) {
           if (!(cause instanceof Error && "syscall" in cause)) throw cause;
           if (isMissing(cause) && tries < TRIES_MAX) continue;
-          throw new MusterError("not-kept", `the license state can't be kept in ${this.dir}`, "check free space and permissions, then try again", "", { cause });
+          throw new MusterError("not-kept", `the license state can't be kept in ${this.dir}`, remedyFor(cause, this.dir), "", { cause });
         }
       }
     });
@@ -239,7 +262,7 @@ class FolderStore implements Folder {
 }
 
 /** Work that is done must not fail because the folder is gone afterwards: it would be done twice. */
-async function underLock<T>(dir: string, work: (lock: Lock) => Promise<T>): Promise<T> {
+export async function underLock<T>(dir: string, work: (lock: Lock) => Promise<T>): Promise<T> {
   const lock = await takeLock(dir);
   return work(lock).finally(() => release(lock).catch((error: unknown) => isMissing(error) || Promise.reject(error)));
 }
@@ -265,6 +288,7 @@ async function replace(dir: string, name: string, bytes: Uint8Array, lock: Lock,
 async function writeDraft(path: string, bytes: Uint8Array): Promise<void> {
   const file = await open(path, "w", 0o600);
   try {
+    handOver(path);
     await file.writeFile(bytes);
     await file.sync();
   } finally {

@@ -250,14 +250,24 @@ async function openGrant(signed: Uint8Array, server: Identity): Promise<Leaf> {
 }
 
 /** Reads a stored grant without verifying it, to see what other applications of the device hold. */
-export function peek(signed: Uint8Array): { revision: number; borrowedUntil: number; machine: bigint } {
+export function peek(signed: Uint8Array): GrantSummary {
   try {
     const r = new Reader(signed);
-    const { revision, flags, activeUntil, machine } = readLeaf(r.bytes(r.u16()));
-    return { revision, borrowedUntil: flags & BORROWED ? activeUntil * 1000 : 0, machine };
+    const { revision, flags, activeUntil: end, machine, chargeWay: way } = readLeaf(r.bytes(r.u16()));
+    const [activeUntil, chargeWay] = [end * 1000, CHARGE_WAYS[way - 1]];
+    return { revision, activeUntil, borrowedUntil: flags & BORROWED ? activeUntil : 0, machine, chargeWay };
   } catch {
-    return { revision: 0, borrowedUntil: 0, machine: 0n };
+    return { revision: 0, activeUntil: 0, borrowedUntil: 0, machine: 0n };
   }
+}
+
+/** Times are in milliseconds. */
+interface GrantSummary {
+  revision: number;
+  activeUntil: number;
+  borrowedUntil: number;
+  machine: bigint;
+  chargeWay?: ChargeWay;
 }
 
 function readLeaf(bytes: Uint8Array) {

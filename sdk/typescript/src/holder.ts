@@ -11,7 +11,7 @@ import type { Use } from "./messages.js";
 import type { Platform, Store } from "./platform.js";
 import type { State } from "./state.js";
 
-export interface Setup extends Pick<Platform, "board" | "sharedUuid" | "machine"> {
+export interface Setup extends Pick<Platform, "board" | "twins" | "processName" | "sharedUuid" | "machine"> {
   store: Store;
   state: State;
   clock: ServerClock;

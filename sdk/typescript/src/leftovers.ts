@@ -11,6 +11,7 @@ import { SLOT_MS } from "./clock.js";
 import type { Uses } from "./counter.js";
 import type { Store } from "./platform.js";
 import { count, type State } from "./state.js";
+import { checkLinks, handOver } from "./statehome.js";
 
 type Line = [item: number, slot: number, module: number, count: number];
 
@@ -20,9 +21,11 @@ const NAME = /^usage-[\da-f-]+\.json$/;
 export function saveLeftovers(dir: string, all: Uses[], now: number): boolean {
   if (all.length === 0) return false;
   const lines = all.map(({ item, module, count }): Line => [item, Math.floor(now / SLOT_MS), module, count]);
+  checkLinks(dir);
   const path = join(dir, `usage-${randomUUID()}.json`);
   try {
     writeFileSync(`${path}.new`, JSON.stringify(lines), { mode: 0o600, flush: true });
+    handOver(`${path}.new`);
     renameSync(`${path}.new`, path);
   } finally {
     rmSync(`${path}.new`, { force: true });

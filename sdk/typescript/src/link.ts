@@ -10,7 +10,8 @@ import { MusterError, refusal } from "./errors.js";
 import type { Address, LicenseKey } from "./licensekey.js";
 import { type Answer, decodeAnswers } from "./messages.js";
 import * as records from "./records.js";
-import { CALL_TIMEOUT_MS, MAIN_RETRY_MS } from "./timing.js";
+import type { Timer } from "./timers.js";
+import { CALL_TIMEOUT_MS, FIRST_ADDRESS_MS, MAIN_RETRY_MS } from "./timing.js";
 
 const BODY_MAX = 1 << 20;
 const SEALED_MAX = 2 ** 30;
@@ -39,20 +40,42 @@ export class NotServing extends Later {
   }
 }
 
+/** The milliseconds that all addresses together have for a first answer, and what has become of them. */
+export interface Silence {
+  limit: number;
+  waited: number;
+  answered: boolean;
+}
+
+/** Reports when the request to a URL gets its connection. The result is called at the end of the request. */
+export type WatchConnect = (url: string, connected: () => void) => (aborted: boolean) => void;
+
+/** The milliseconds that an address has for its first answer, and the end of the exchange by `performance.now`. */
+interface Time {
+  share: number;
+  end: number;
+}
+
+const urlOf = ({ transport, hostPort }: Address): string => `${transport}://${hostPort}/`;
+
 export interface LinkOptions {
   licenseKey: LicenseKey;
   uuid: Bytes;
   /** Called before each handshake. Its result takes the server's time; false: that can't be right. */
   listen: () => (time: number) => boolean;
   fetch?: typeof fetch;
+  watchConnect?: WatchConnect;
 }
 
 export class Link {
+  /** Set during work that the program can do without. */
+  silence: Silence | undefined;
   readonly #options: LinkOptions;
   #addresses: Address[] = [];
   readonly #fetch: typeof fetch;
   #at = 0; // who answered last
   #connected: Address | undefined; // who answered last, and has not failed since
+  #answering: Address | undefined; // in the call under way
   #connection = 0; // HTTP has none: it is another one after each handshake and failure, and at each address
   #mainsTried = 0;
   #session: records.Session | undefined;
@@ -111,12 +134,12 @@ export class Link {
       for (const [i, at] of order.entries()) {
         throwIfAborted(this.#signal);
         try {
-          const share = Math.max(1000, end - performance.now()) / (order.length - i);
-          const answer = await this.#ask(this.#addresses[at] as Address, id, message, share);
+          const share = this.#share(end, i, order.length);
+          const answer = await this.#ask(this.#addresses[at] as Address, id, message, { share, end });
           this.#at = at;
           return { answer, again };
         } catch (error) {
-          this.#connected = undefined;
+          [this.#connected, this.#answering] = [undefined, undefined];
           if (!(error instanceof Later)) throw error;
           if (!problem.milliseconds && !(problem instanceof Rejected)) problem = error;
           failures.set(this.#addresses[at] as Address, error);
@@ -128,10 +151,24 @@ export class Link {
         throw new MusterError("license-key", problem.message, "ask the operator for a current license key");
       }
       const wait = Math.max(pause, problem.milliseconds) * (1 + Math.random() / 2);
-      const last = this.#closed || this.#hurries || this.#asksOnce || performance.now() + wait > end;
+      const last = this.#closed || this.#hurries || this.#asksOnce || this.#silenceLeft() <= 0
+        || performance.now() + wait > end;
       if (last) throw gaveUp(problem, failures);
       await this.#within(wait, (over) => new Promise((done) => over.addEventListener("abort", done)));
     }
+  }
+
+  /**
+   * Each address gets an equal part of the time, so that one which swallows packets leaves some for those behind it.
+   * The first is the likely one, and gets enough for a slow line.
+   */
+  #share(end: number, index: number, addresses: number): number {
+    const left = Math.max(1000, Math.min(end - performance.now(), this.#silenceLeft()));
+    return Math.max(left / (addresses - index), index === 0 ? Math.min(FIRST_ADDRESS_MS, left / 2) : 0);
+  }
+
+  #silenceLeft(): number {
+    return this.silence && !this.silence.answered ? this.silence.limit - this.silence.waited : Infinity;
   }
 
   /** From now on each server is asked once: the program ends. */
@@ -161,7 +198,7 @@ export class Link {
     try {
       return await stoppable(signal, () => this.#endWaits(), work);
     } finally {
-      this.#signal = undefined;
+      [this.#signal, this.#answering] = [undefined, undefined];
     }
   }
 
@@ -175,14 +212,20 @@ export class Link {
     for (const wait of this.#waits) wait.abort();
   }
 
-  /** Runs work that ends when its time is over, or when the client closes. */
-  async #within<T>(milliseconds: number, work: (over: AbortSignal) => Promise<T>): Promise<T> {
+  /** Runs work that ends when its time is over, or when the client closes. The work may start that time again. */
+  async #within<T>(milliseconds: number, work: (over: AbortSignal, restart: () => void) => Promise<T>): Promise<T> {
     const wait = new AbortController();
-    const timer = setTimeout(() => wait.abort(), milliseconds);
+    let timer: Timer | undefined;
+    const restart = () => {
+      clearTimeout(timer);
+      timer = setTimeout(() => wait.abort(), milliseconds);
+    };
     this.#waits.add(wait);
     if (this.#closed || this.#signal?.aborted) wait.abort();
     try {
-      return await work(wait.signal);
+      const result = work(wait.signal, restart);
+      restart(); // only now: Node loads `fetch` at its first call
+      return await result;
     } finally {
       clearTimeout(timer);
       this.#waits.delete(wait);
@@ -210,53 +253,70 @@ export class Link {
     return back ? all : [this.#at, ...all.filter((at) => at !== this.#at)];
   }
 
-  async #ask(address: Address, id: number, message: (id: number, connection: number) => Bytes, timeout: number): Promise<Answer> {
+  async #ask(address: Address, id: number, message: (id: number, connection: number) => Bytes, time: Time): Promise<Answer> {
     for (let handshakes = 0; handshakes < 2; ) {
       if (!this.#session || this.#session.sealed >= SEALED_MAX) {
         handshakes++;
-        this.#session = await this.#greet(address, timeout);
+        this.#session = await this.#greet(address, time);
       } else if (performance.now() > this.#renewal) {
         this.#renewal = performance.now() + 60_000;
-        this.#session = await this.#greet(address, timeout, this.#session).catch(() => this.#session);
+        this.#session = await this.#greet(address, time, this.#session).catch(() => this.#session);
       }
       const session = this.#session as records.Session;
       if (this.#connected !== address) [this.#connected, this.#connection] = [address, this.#connection + 1];
       const sealed = records.request(session, message(id, this.#connection));
-      const answer = readAnswer(session, id, await this.#post(address, sealed, timeout));
+      const answer = readAnswer(session, id, await this.#post(address, sealed, time));
       if (answer !== "no ticket") return answer;
       this.#session = undefined;
     }
     throw new Later("the server does not take the ticket that it gave");
   }
 
-  async #greet(address: Address, timeout: number, former?: records.Session): Promise<records.Session> {
+  async #greet(address: Address, time: Time, former?: records.Session): Promise<records.Session> {
     const { licenseKey, uuid } = this.#options;
     const hello = records.hello(licenseKey, address.handshakeKey, await agree(address.handshakeKey), uuid, former);
     const heard = this.#options.listen();
-    let reply = await this.#post(address, hello.record, timeout);
+    let reply = await this.#post(address, hello.record, time);
     if (reply.type === records.Type.reject && reply.body.length === 17) {
       // A server under load does cryptography only for clients that prove to read its answers.
       const again = records.record(records.Type.helloAgain, reply.body.subarray(1), hello.record.subarray(8));
-      reply = await this.#post(address, again, timeout);
+      reply = await this.#post(address, again, time);
     }
     if (reply.type === records.Type.reject && reply.body[0] === records.Reason.unreadable) {
       throw new Unreadable("the license key is for another server, or for an older key of this one");
     }
-    const { code, session, time = 0 } = reading(reply, records.Type.helloReply, hello.open);
+    const { code, session, time: now = 0 } = reading(reply, records.Type.helloReply, hello.open);
     if (code === 100) throw new NotServing();
     if (!session) throw refusal(code);
-    if (!heard(time)) throw serverClock();
+    if (!heard(now)) throw serverClock();
     this.#connected = undefined;
-    const life = Math.max(0, records.ticketEnd(session) * 1000 - time);
+    const life = Math.max(0, records.ticketEnd(session) * 1000 - now);
     this.#renewal = performance.now() + life - Math.max(5 * 60_000, (life / 8) * Math.random());
     return session;
   }
 
-  #post = (address: Address, body: Bytes, timeout: number): Promise<records.Record> =>
-    this.#within(timeout, (over) => this.#send(address, body, over));
+  /** A server that has answered gets the rest of the time [APP-5]. */
+  async #post(address: Address, body: Bytes, { share, end }: Time): Promise<records.Record> {
+    const [began, answers, { silence }] = [performance.now(), this.#answering === address, this];
+    const limit = answers ? Math.max(share, end - began) : Math.min(share, this.#silenceLeft());
+    if (limit <= 0) throw new Silent(`${urlOf(address)} was not asked`);
+    return this.#within(limit, async (over, restart) => {
+      let restarts = answers ? 0 : 1; // a connection is no answer: proxies and stopped servers accept it too
+      const unwatch = this.#options.watchConnect?.(urlOf(address), () => restarts-- > 0 && restart());
+      try {
+        const record = await this.#send(address, body, over);
+        this.#answering = address;
+        if (silence) silence.answered = true;
+        return record;
+      } finally {
+        unwatch?.(over.aborted);
+        if (silence) silence.waited += performance.now() - began + 1; // a timer may come that much early
+      }
+    });
+  }
 
   async #send(address: Address, body: Bytes, signal: AbortSignal, keepalive = false): Promise<records.Record> {
-    const url = `${address.transport}://${address.hostPort}/`;
+    const url = urlOf(address);
     let answer: Response;
     let bytes: Uint8Array;
     try {

@@ -1,13 +1,18 @@
 /** Locks of a folder that several processes share, as files: Node has no others. */
 
+import { createHash } from "node:crypto";
+import { existsSync } from "node:fs";
 import { link, readdir, readFile, readlink, rm, stat, truncate, writeFile } from "node:fs/promises";
-import { join } from "node:path";
+import { hostname } from "node:os";
+import { basename, join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { hex, random } from "./bytes.js";
 import { DAY_MS } from "./days.js";
-import { MusterError } from "./errors.js";
+import { isDiskFull, MusterError } from "./errors.js";
+import { bootId } from "./facts.js";
 import { inTurn } from "./platform.js";
 import { type Board, RUNNING } from "./presence.js";
+import { checkLinks, handOver } from "./statehome.js";
 
 export interface Lock {
   dir: string;
@@ -34,6 +39,7 @@ const DRAFT = /^state\.(\d+|muster)\.new$/; // the second is that of earlier ver
  */
 export async function takeLock(dir: string): Promise<Lock> {
   const mine = join(dir, `lock.${process.pid}.${crypto.randomUUID()}`); // threads share the number
+  checkLinks(dir);
   const began = performance.now();
   try {
     for (let wait = 1; ; ) {
@@ -45,9 +51,7 @@ export async function takeLock(dir: string): Promise<Lock> {
         wait = Math.min(2 * wait, 32);
         continue;
       }
-      await writeFile(mine, await me()).catch((error) => {
-        if (!isFull(error)) throw error; // a lock without a name is one, too
-      });
+      await writeOwner(mine, lockOwner());
       const next = { dir, number: last.number + 1, id: BigInt(`0x${hex(random(8))}`) };
       const path = pathOf(next);
       const made = await link(mine, path).then(() => true, (error) => error.code !== "EEXIST" && Promise.reject(error));
@@ -80,6 +84,7 @@ export async function release(lock: Lock): Promise<void> {
   const held = await holds(lock).finally(() => forget(lock));
   if (!held) return;
   const path = pathOf(lock);
+  checkLinks(path);
   await link(path, join(lock.dir, `free-${lock.number}`)).catch(() => truncate(path).catch(() => undefined));
 }
 
@@ -98,24 +103,39 @@ export function abandonLocks(time: number): void {
   abandonedAt = time;
 }
 
-const isFull = (error: NodeJS.ErrnoException): boolean => error.code === "ENOSPC" || error.code === "EDQUOT";
+let machine: string | undefined;
+
+/** The boot id is the same in all containers of a host, and differs between the nodes of one image. */
+export const thisMachine = (): string =>
+  (machine ??= createHash("sha256").update(bootId() || hostname()).digest("hex").slice(0, 16));
+
+/** Writes a file that names this process. On a full disk, an empty one has to do. */
+export async function writeOwner(path: string, owner = me()): Promise<void> {
+  checkLinks(path);
+  await writeFile(path, await owner).catch((error) => (isDiskFull(error) && existsSync(path)) || Promise.reject(error));
+  handOver(path);
+}
+
+/** Other machines have processes with the same numbers. Earlier releases take this for one of another container. */
+const lockOwner = async (): Promise<string> => `${await me()}@${thisMachine()}`;
 
 /**
  * Whether to wait for the process that has made a lock. One that was killed is gone, also while it is a zombie, as
  * in containers without an init. One that was stopped, by a signal or a debugger, gets a second, and any other half a minute:
- * it may hang, or run in another container, where it can't be seen. If it wakes up, it finds its draft gone.
+ * it may hang, or run in another container or machine, where it can't be seen. If it wakes up, it finds its draft gone.
  */
 async function isHeld(path: string): Promise<boolean> {
   const owner = await readFile(path, "utf8").catch(() => undefined);
   if (owner === undefined) return true; // released meanwhile: look again
-  if (abandonedAt > 0 && owner === (await me())) {
+  if (abandonedAt > 0 && owner === (await lockOwner())) {
     if (await stat(path).then((file) => file.mtimeMs <= abandonedAt + 1, () => false)) return false;
   }
-  const [pid, start, space] = owner.split(" ");
+  const local = owner.replace(`@${thisMachine()}`, "");
+  const [pid, start, space] = local.split(" ");
   let patience = STALE_MS;
   if (pid && (start || process.platform !== "linux") && space === (await processSpace())) {
     const { name, state } = await processOf(Number(pid));
-    if (name !== owner || state === "Z" || state === "X") return false;
+    if (name !== local || state === "Z" || state === "X") return false;
     if (state === "T" || state === "t") patience = STOPPED_MS;
   }
   const age = await stat(path).then((file) => Date.now() - file.mtimeMs, () => 0);
@@ -125,7 +145,7 @@ async function isHeld(path: string): Promise<boolean> {
 /** Whether a lock is still the newest one, and its file is the one that was made for it. */
 export async function holds(lock: Lock): Promise<boolean> {
   const owner = await readFile(pathOf(lock), "utf8").catch(() => undefined);
-  const newest = (owner === "" || owner === (await me())) && (await newestLock(lock.dir)).number === lock.number;
+  const newest = (owner === "" || owner === (await lockOwner())) && (await newestLock(lock.dir)).number === lock.number;
   return newest && takenLast.get(pathOf(lock)) === lock;
 }
 
@@ -146,8 +166,9 @@ export function fileBoard(dir: string): Board & { showAgain(): Promise<void> } {
     const alive = await Promise.all(all.map((name) => keepIfAlive(join(dir, name))));
     return all.filter((_, i) => alive[i]);
   };
-  const show = async (name: string) => {
-    await writeFile(join(dir, name), await me());
+  const show = async (plain: string) => {
+    const name = `${plain}@${thisMachine()}`;
+    await writeOwner(join(dir, name));
     shown.add(name);
     await names(); // cleans up, also where no program ever releases
     return () => turn(async () => {
@@ -156,16 +177,17 @@ export function fileBoard(dir: string): Board & { showAgain(): Promise<void> } {
     });
   };
   const showAgain = () => turn(async () => {
-    for (const name of shown) await writeFile(join(dir, name), await me());
+    for (const name of shown) await writeOwner(join(dir, name));
   });
   return { show, names, showAgain };
 }
 
-/** A process in another container can't be seen. It does not count, and its file stays for two days. */
-async function keepIfAlive(path: string): Promise<boolean> {
+/** A process in another container or machine can't be seen. It does not count, and its file stays for two days. */
+export async function keepIfAlive(path: string): Promise<boolean> {
   const owner = await readFile(path, "utf8").catch(() => "");
   const [pid, , space] = owner.split(" ");
-  if (space === (await processSpace())) {
+  const [, host = thisMachine()] = basename(path).split("@");
+  if (host === thisMachine() && space === (await processSpace())) {
     const { name, state } = await processOf(Number(pid));
     if (name === owner && state !== "Z" && state !== "X") return true;
   } else if (await stat(path).then((file) => file.mtimeMs > Date.now() - 2 * DAY_MS, () => true)) {

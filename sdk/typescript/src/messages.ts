@@ -19,7 +19,7 @@ export interface Use {
   /** Named features, such as `QR`. */
   modules?: string[];
   chargeWay?: ChargeWay;
-  /** The domain, application id or process name that the project checks. For a page, the browser sends it. */
+  /** The domain, application id or process name that the project checks. Pages and Node have a default. */
   validation?: string;
   /** How many instances, of items that count them. */
   instances?: number;
@@ -34,6 +34,9 @@ export type ChargeWay = (typeof CHARGE_WAYS)[number];
 
 /** Whether a charge way counts scans or pages, not seats. */
 export const isMetered = (way: ChargeWay): boolean => way === "scan" || way === "page";
+/** Seats that end soon after their programs: floating and server seats. */
+export const isShortSeat = (way: ChargeWay): boolean => way.startsWith("concurrent-") || way === "server";
+export const isLongSeat = (way: ChargeWay): boolean => way.startsWith("device-");
 
 /** One line of a report: a number of uses in one slot. */
 export interface Line {
@@ -113,6 +116,8 @@ export const TERM_REASONS = 8;
 export const TERM_WHOLE_SEAT = 16;
 /** It has a label, and checks in again with it at once when an allow list asks for it [USER-2]. */
 export const TERM_LABEL = 32;
+/** The validation value is the name of the process, which the SDK has filled in. */
+export const TERM_PROCESS = 64;
 
 export const [CAUSE_CAP, CAUSE_RESERVE, CAUSE_REVOKED] = [2, 3, 7];
 

@@ -1,7 +1,8 @@
 /**
  * muster for Node: `start` a client and count. Or `open` one with a folder, and check in yourself.
  *
- * All processes of a service on one machine may use the same folder; they are one device. Each machine needs its own.
+ * All processes of a service on one machine may use the same folder; they are one device. Each machine needs its own,
+ * unless it is the default folder.
  */
 
 import { hostname } from "node:os";
@@ -9,16 +10,19 @@ import { resolve } from "node:path";
 import { type CheckOptions, checkBy } from "./check.js";
 import { type Client, checkProduct, type Options as CommonOptions } from "./client.js";
 import { fileShelf } from "./codefile.js";
-import { deviceCodeOf, NO_PROJECT } from "./devicelicense.js";
+import { deviceCodeOf, isDeviceLicense, NO_PROJECT } from "./devicelicense.js";
 import type { Diagnosis } from "./diagnosis.js";
 import { sendAtExit } from "./exit.js";
 import { machineParts } from "./facts.js";
 import { openFolder } from "./folder.js";
 import { peek } from "./grant.js";
 import { defaultFolder, makeDefaultFolder } from "./home.js";
+import { startInHome } from "./machines.js";
 import { openOwn, sendOthersOf } from "./opening.js";
+import { inherit, keepKey } from "./projects.js";
+import { serverFolder } from "./servers.js";
 import { withRemedies } from "./shelf.js";
-import { type StartOptions as CommonStartOptions, startWith } from "./start.js";
+import { type Attempt, type StartOptions as CommonStartOptions, startWith } from "./start.js";
 import { licenseOf } from "./state.js";
 import { isLabel } from "./user.js";
 import { nodeWay } from "./way.js";
@@ -28,6 +32,8 @@ export * from "./public.js";
 export interface Options extends CommonOptions {
   /** A folder on a local disk for the license state. It is made if it is missing. */
   dir: string;
+  /** For the SDK itself: the default folder, of which `dir` may be a part. */
+  home?: string;
 }
 
 /** The program may change its working directory later. */
@@ -42,7 +48,10 @@ function warnOfUser(options: object): void {
 /** Opens the license state in a folder. It does not wait for a server. */
 export async function open(given: Options): Promise<Client> {
   warnOfUser(given);
-  const options = { ...given, dir: absolute(given.dir) };
+  return openIn(given.dir ?? "")(given);
+}
+
+async function openAndSend(options: Options): Promise<Client> {
   const client = await openOwn(options);
   void sendOthersOf(options);
   return client;
@@ -59,11 +68,21 @@ export interface StartOptions extends CommonStartOptions {
   handleSignals?: boolean;
 }
 
-const inFolder = async (dir: string | undefined, options: CommonOptions): Promise<Options> =>
-  ({ ...options, dir: absolute(dir) ?? (await defaultFolder(options.licenseKey, options.use.product)) });
+/** Finds the folder of the server, in the given folder or in the default one. A hosted license may change its server. */
+async function inFolder(given: string | undefined, common: CommonOptions): Promise<Options> {
+  const { licenseKey, use, hosted } = common;
+  const dir = absolute(given) ?? (await defaultFolder(licenseKey, use.product));
+  if (isDeviceLicense(licenseKey)) return { ...common, dir };
+  const options = { ...common, dir, home: given ? undefined : dir };
+  if (hosted) return options;
+  await inherit(options);
+  options.dir = await serverFolder(dir, licenseKey);
+  if (options.home) await keepKey(options);
+  return options;
+}
 
 const openIn = (dir: string | undefined) => async (options: CommonOptions): Promise<Client> =>
-  open(await inFolder(dir, options));
+  openAndSend(await inFolder(dir, options));
 
 /**
  * Licenses an application in one call. It checks in unless a stored grant is valid, and renews and sends in the
@@ -79,14 +98,17 @@ export async function start(
   { dir, handleSignals, label = isLabel(hostname()) ? hostname() : "", ...options }: StartOptions = {},
 ): Promise<Client> {
   warnOfUser(options);
-  const opener = async (common: CommonOptions) => {
-    const all = await inFolder(dir, common);
-    const client = await open(all);
+  const opener = async (all: Options) => {
+    const client = await openAndSend(all);
     sendAtExit(client, all, handleSignals ?? process.pid === 1);
     return client;
   };
+  const choose = async (common: CommonOptions, attempt: Attempt<Options>) => {
+    const all = await inFolder(dir, common);
+    return all.home && !all.namedUser ? startInHome(all, attempt) : attempt(all);
+  };
   const shelf = withRemedies(fileShelf(absolute(dir)), options.onProblem);
-  return startWith(opener, shelf, licenseKey, vendorKey, product, { label, ...options });
+  return startWith(opener, shelf, licenseKey, vendorKey, product, { label, ...options }, choose);
 }
 
 /**

@@ -3,22 +3,27 @@
  * of another [USER-1].
  */
 
-import { readdir } from "node:fs/promises";
 import { uptime } from "node:os";
-import { join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { type Bytes, hex } from "./bytes.js";
 import { Client, forOthers, type Options as CommonOptions } from "./client.js";
+import { watchConnect } from "./connecting.js";
 import { isDeviceLicense, namedDevice } from "./devicelicense.js";
 import { whenIdle } from "./ending.js";
+import type { MusterError } from "./errors.js";
 import { callSafely } from "./events.js";
 import { machineParts } from "./facts.js";
-import { formerDevices, hasUnsent, openFolder } from "./folder.js";
+import { entriesOf, formerDevices, hasUnsent, openFolder } from "./folder.js";
+import { BOUND, SEAT } from "./home.js";
 import { adoptLeftovers, hasLeftovers } from "./leftovers.js";
 import { fileBoard } from "./lock.js";
 import type { Options } from "./node.js";
 import { inTurn, type Platform } from "./platform.js";
+import { forgetKey, siblingOptions, twinsOf } from "./projects.js";
 import { userIn } from "./user.js";
 
+/** No such project, a wrong password, a disabled project. */
+const KEY_REFUSALS: unknown[] = [101, 102, 162];
 const USER_FOLDER = /^user-[\da-f]{32}$/;
 
 /** The folder with the state that the options name. */
@@ -30,14 +35,15 @@ export function ownFolder(options: Options): string {
 /** Opens the state of the device, or of its user. */
 export async function openOwn(options: Options): Promise<Client> {
   const [named, sendOthers] = [userIn(options), () => sendOthersOf(options)];
-  if (!named) return openDevice(options, options.dir, { former: namedDevice(options.licenseKey), sendOthers });
+  const [former, twins] = [namedDevice(options.licenseKey), twinsOf(options)];
+  if (!named) return openDevice(options, options.dir, { former, sendOthers, twins });
   const plain = await openFolder(options.dir);
   const user = { name: named.name, device: (await plain.load().finally(() => plain.close())).uuid };
   return openDevice(options, ownFolder(options), { first: named.uuid, user, sendOthers });
 }
 
 /** `former` and `first` are those of `openFolder`. */
-type Choice = { former?: Bytes; first?: Bytes } & Pick<Platform, "user" | "sendOthers">;
+type Choice = { former?: Bytes; first?: Bytes } & Pick<Platform, "user" | "sendOthers" | "twins">;
 
 async function openDevice(options: CommonOptions, dir: string, { former, first, ...more }: Choice): Promise<Client> {
   const [store, board] = [await openFolder(dir, former, first), fileBoard(dir)];
@@ -45,7 +51,7 @@ async function openDevice(options: CommonOptions, dir: string, { former, first, 
     if (!former) await adoptLeftovers(dir, store).catch(() => undefined); // on a full disk, they wait
     const client = await Client.start(options, {
       store, deployment: "server", bootClock: () => uptime() * 1000, machine: machineParts(), turn: inTurn(),
-      atExit: whenIdle, board, ...more,
+      atExit: whenIdle, board, watchConnect, processName: basename(process.argv0, ".exe"), ...more,
     });
     store.watch({
       changed: () => void client.refresh().catch(() => undefined), // such as a seat that another process borrows
@@ -60,17 +66,35 @@ async function openDevice(options: CommonOptions, dir: string, { former, first, 
 }
 
 /**
- * Sends the usage that others have left: other users, the device without a user, and devices that had the folder before
- * it was deleted. After a failure, the next call tries again.
+ * Sends the usage that others have left: other users, machines and projects, the device without a user, and devices that
+ * had the folder before it was deleted. After a failure, the next call tries again.
  */
 export async function sendOthersOf(options: Options): Promise<void> {
   if (isDeviceLicense(options.licenseKey)) return;
-  const send = (dir: string, former?: Bytes) =>
-    openDevice(forOthers(options), dir, { former }).then((client) => client.close()).catch(() => undefined);
-  for (const uuid of await formerDevices(options.dir).catch(() => [])) await send(options.dir, uuid);
-  const users = (await readdir(options.dir).catch(() => [])).filter((name) => USER_FOLDER.test(name));
-  const own = ownFolder(options);
-  for (const dir of [options.dir, ...users.map((name) => join(options.dir, name))]) {
-    if (dir !== own && ((await hasUnsent(dir)) || (await hasLeftovers(dir)))) await send(dir);
+  for (const uuid of await formerDevices(options.dir).catch(() => [])) await sendFrom(options, options.dir, uuid);
+  const isPart = options.home && [SEAT, BOUND].some((prefix) => basename(options.dir).startsWith(prefix));
+  for (const dir of await withUsage(isPart ? dirname(options.dir) : options.dir)) {
+    if (dir !== ownFolder(options)) await sendFrom(options, dir);
+  }
+  for (const sibling of await siblingOptions(options)) {
+    for (const dir of await withUsage(sibling.dir)) {
+      if (KEY_REFUSALS.includes((await sendFrom(sibling, dir))?.code)) await forgetKey(sibling.dir);
+    }
   }
 }
+
+/** Those of a folder, its users and its seats that have usage. A check-in for a bound part could move its seat. */
+async function withUsage(top: string): Promise<string[]> {
+  const users = (await entriesOf(top, "user-")).filter((dir) => USER_FOLDER.test(basename(dir)));
+  const found: string[] = [];
+  for (const dir of [top, ...users, ...(await entriesOf(top, SEAT))]) {
+    if ((await hasUnsent(dir)) || (await hasLeftovers(dir))) found.push(dir);
+  }
+  return found;
+}
+
+/** Returns why the server did not take the usage. */
+const sendFrom = (options: Options, dir: string, former?: Bytes): Promise<MusterError | undefined> =>
+  openDevice(forOthers(options), dir, { former })
+    .then((client) => client.close().then(() => client.problem))
+    .catch(() => undefined);

@@ -1,6 +1,7 @@
 /** What differs between pages, Node and React Native. */
 
 import type { Bytes } from "./bytes.js";
+import type { WatchConnect } from "./link.js";
 import type { Board } from "./presence.js";
 import { newState, type State } from "./state.js";
 import type { User } from "./user.js";
@@ -21,6 +22,13 @@ export interface Store {
   close(): Promise<void>;
 }
 
+/** The stores of other projects that have the same client UUID. A release concerns their programs too. */
+export interface Twins {
+  /** Whether one has borrowed a seat, or has a program that runs under it. */
+  hold(uuid: Bytes, item: number, now: number): Promise<boolean>;
+  endGrants(uuid: Bytes, item: number): Promise<void>;
+}
+
 export interface Platform {
   store: Store;
   /** The deployment type of its applications, unless they say another. */
@@ -33,6 +41,11 @@ export interface Platform {
   turn<T>(work: () => Promise<T>, leaving: AbortSignal): Promise<T>;
   /** Where the programs of a device see each other; missing where there is one. */
   board?: Board;
+  twins?: Twins;
+  /** The name by which an operator allows this program [PRJ-5]. */
+  processName?: string;
+  /** Only where a request keeps a program from ending. */
+  watchConnect?: WatchConnect;
   /** The application has chosen the client UUID, so other stores may have it too. */
   sharedUuid?: boolean;
   /** Whose store it is, if the application names a user. */

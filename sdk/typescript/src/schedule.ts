@@ -4,6 +4,7 @@ import type { Grant } from "./grant.js";
 import { later, type Timer } from "./timers.js";
 import {
   CALL_TIMEOUT_MS, LOAN_RENEWAL_MS, LOOK_MS, RENEWAL_LEAD_MS, RENEWAL_MARGIN_MS, RETRY_FIRST_MS, RETRY_MAX_MS,
+  RETRY_STOPPED_MS,
 } from "./timing.js";
 
 /** The pause after a round that a server has answered. The random part spreads a fleet over the time. */
@@ -16,6 +17,9 @@ export const retryPause = (failures: number): number =>
 /** The longest such pause. It shrinks towards the grant's end, and then grows again [SEAT-4]. */
 export const retryLimit = (left: number): number =>
   Math.max(2 * RETRY_FIRST_MS, left / 4, -left) * (1 - Math.random() / 4);
+
+/** The same while the application can't work. */
+export const retryStopped = (): number => RETRY_STOPPED_MS * (1 - Math.random() / 2);
 
 /** After a refusal: until shortly before the grant's end, when there may be room again, and then until that end. */
 export const retryAtEnd = (left: number): number =>

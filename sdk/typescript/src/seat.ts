@@ -34,6 +34,8 @@ export interface Leaver {
   ask: () => CheckIn;
   /** Other programs work under a valid grant of the item. */
   othersRun: boolean;
+  /** The store of another project has such a program, or has borrowed the seat. */
+  twinHolds?: boolean;
   /** Other stores may have the same client UUID. */
   sharedUuid: boolean;
 }
@@ -44,14 +46,14 @@ export function release(s: State, leaver: Leaver): void {
   if (grant.length === 0) return;
   if (hasLoan(s, item)) {
     leaveLoan(s, item, leaver);
-  } else if (!leaver.othersRun) {
+  } else if (!leaver.othersRun && !leaver.twinHolds) {
     loseSeat(s, item);
     push(s, { kind: "release", item });
   }
 }
 
 /** The application that has borrowed the seat ends all grants. Another one ends only its own. */
-function leaveLoan(s: State, item: number, { of, ask, sharedUuid }: Leaver): void {
+function leaveLoan(s: State, item: number, { of, ask, sharedUuid, twinHolds }: Leaver): void {
   const borrowers = (s.borrowers ?? []).filter((b) => b.item === item && b.until > s.clock.seen);
   const borrower = borrowers.some((b) => b.of === of);
   if (borrower) {
@@ -62,7 +64,7 @@ function leaveLoan(s: State, item: number, { of, ask, sharedUuid }: Leaver): voi
   }
   if (borrower && !sharedUuid) {
     push(s, { kind: "release", item, terms: TERM_WHOLE_SEAT });
-  } else if (sharedUuid || borrowers.length === 0) {
+  } else if (sharedUuid || (borrowers.length === 0 && !twinHolds)) {
     push(s, ask()); // all applications share the stream, and the server releases the use of its last check-in
     push(s, { kind: "release", item });
   }

@@ -18,6 +18,14 @@ export const QUEUED_REMEDY = "wait until a seat is free; the application then ta
 /** This has the seconds waited and the last position. */
 export const NO_SEAT_CAME_FREE = (a: string | number, b: string | number): string =>
   `no seat came free within ${a} s; this device was at position ${b} of the queue`;
+/** This is the remedy of VALIDATION_MISMATCH for an application that names no value. It has the name. */
+export const ALLOW_PROCESS = (a: string | number): string =>
+  `have the operator add the process name "${a}" to the project`;
+/** This follows a check that has passed without a validation value. */
+export const NAME_NOT_TESTED = "Not tested: only some process names, application ids or domains are served. Give yours as the validation value.";
+/** This is the remedy for files that belong to another user. It has the directory. */
+export const OWN_DIRECTORY = (a: string | number): string =>
+  `if the program ran as root before, run: sudo chown -R $USER '${a}'`;
 /** This is the reason before the first check-in, and after a release. */
 export const NO_GRANT = "nothing was granted yet";
 export const NO_GRANT_REMEDY = "check in first";

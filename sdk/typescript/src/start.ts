@@ -29,14 +29,18 @@ export interface StartOptions
   onProblem?: (problem: MusterError) => void;
 }
 
-/** Opens a client by a platform's `open`, and gets a grant for it. */
-export async function startWith(
-  open: (options: Options) => Promise<Client>,
+/** Opens a client, and gets a grant for it. After a failure, the client is closed. */
+export type Attempt<Located> = (options: Located, mayWait?: boolean) => Promise<Client>;
+
+/** Opens a client by a platform's `open`, and gets a grant for it. `choose` may try several places for its state. */
+export async function startWith<Located extends Options>(
+  open: (options: Located) => Promise<Client>,
   shelf: Shelf,
   text: string,
   vendorKey: string | string[],
   product: string,
   { portal, signal, waitForSeat, onPosition, ...options }: StartOptions,
+  choose = (common: Options, attempt: Attempt<Located>) => attempt(common as Located),
 ): Promise<Client> {
   const { label, namedUser, onChange, fetch, onProblem, ...use } = options;
   throwIfAborted(signal);
@@ -44,24 +48,30 @@ export async function startWith(
   const { licenseKey, keeper, hosted } = await findLicense(text, vendorKey, product, shelf, { portal, fetch, signal });
   const entered = !!text?.trim();
   if (hosted) hosted.entered = entered;
-  const client = await open({
-    licenseKey, vendorKey, use: { product, ...use }, label, onChange, fetch,
-    onProblem: onProblem ?? warnSeldom(), hosted, namedUser,
-  });
+  let opened = false; // a failure before that says nothing about the entered text
+  const attempt: Attempt<Located> = async (located, mayWait = true) => {
+    const client = await open(located);
+    opened = true;
+    await client.getGrant({ signal, waitForSeat: mayWait ? waitForSeat : 0, onPosition })
+      .catch((error: unknown) => client.close(0).then(() => Promise.reject(error)));
+    return client;
+  };
   try {
-    await client.getGrant({ signal, waitForSeat, onPosition });
+    const client = await choose({
+      licenseKey, vendorKey, use: { product, ...use }, label, onChange, fetch,
+      onProblem: onProblem ?? warnSeldom(), hosted, namedUser,
+    }, attempt);
     if (!hosted) await keeper?.writeEntry(licenseKey);
     if (!onProblem) warnOfGrace(client);
     return client;
   } catch (error) {
-    await client.close(0);
-    if (hosted || !(error instanceof MusterError)) throw error;
+    if (!opened || hosted || !(error instanceof MusterError)) throw error;
     if (NO_ROOM.includes(error.code)) await keeper?.writeEntry(licenseKey);
     // No portal can replace a kept key that fails, so the program has to ask its user again.
     else if (!entered) throw buyerError("bad-code", KEPT_KEY_FAILS(error.message), KEPT_KEY_FAILS_REMEDY);
     throw error;
   } finally {
-    await hosted?.keepNew();
+    if (opened) await hosted?.keepNew();
   }
 }
 

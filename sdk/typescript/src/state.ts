@@ -45,8 +45,12 @@ export interface State {
   uuid: Bytes;
   /** Set if that is the client UUID of a named user. */
   user?: User;
-  /** In pages: names of the handshake keys of its license keys, the newest first. */
+  /** In pages and Node: names of the handshake keys of its license keys, the newest first. */
   servers?: string[];
+  /** In Node: the device is that of another project's folder, see projects.ts. The path is relative. */
+  inherited?: { from: string; longTerm: boolean };
+  /** When a run last waited in vain for the server, by the wall clock; see patience.ts. */
+  awayAt?: number;
   /** 0: none yet. */
   stream: number;
   token: bigint;
@@ -175,7 +179,7 @@ export const unsent = (s: State, item?: number): number =>
 /** The most uses in one line of a report. */
 export const COUNT_MAX = 2 ** 30;
 const LINES_MAX = 64; // of a report
-const CLONE = 151;
+export const CLONE = 151;
 
 /** Counts uses in a slot. */
 export function count(s: State, item: number, slot: number, module: number, uses: number): void {

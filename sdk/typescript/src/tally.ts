@@ -7,6 +7,7 @@
 
 import { closeSync, type FSWatcher, fstatSync, openSync, readSync, rmSync, statSync, watch, writeSync } from "node:fs";
 import { dirname } from "node:path";
+import { checkLinks, handOver } from "./statehome.js";
 
 const WRITE = ".";
 /** The processes have gone on without this file. If its folder comes back, as from the trash, the state is outdated. */
@@ -70,7 +71,9 @@ export class Tally {
 
   #open(anew: boolean): void {
     if (anew || this.#file === undefined) {
+      checkLinks(this.path);
       const file = openSync(this.path, "a+", 0o600);
+      if (fstatSync(file).size === 0) handOver(this.path);
       this.close();
       [this.#file, this.#watcher] = [file, this.#watchDrafts()];
     }

@@ -6,12 +6,23 @@ export const CALL_TIMEOUT_MS = 10000;
 export const START_RENEWAL_MS = 2000;
 /** This is how long the end of a program waits for a server [SDK-7]. */
 export const LAST_SEND_MS = 5000;
+/** This is how long a start or an end waits for a server that was away less than a slot ago [APP-4]. */
+export const FIRST_ANSWER_MS = 100;
+/** This is the shortest wait without an answer that counts for this. A quicker failure delays nobody. */
+export const AWAY_AFTER_MS = 500;
+/** This is the least time for an answer at the first address, if that leaves half to the others [APP-5]. */
+export const FIRST_ADDRESS_MS = 2500;
 /** This is how often the background work reads clock and directory. Timers stand still while a machine sleeps. */
 export const LOOK_MS = 5000;
 /** This is the first pause after a round without an answer. It doubles. */
 export const RETRY_FIRST_MS = 1000;
 /** This is the longest pause between two rounds of the background work, also after a refusal. */
 export const RETRY_MAX_MS = 180000;
+/**
+ * This is the longest pause after a round without an answer while the application can't work. With the
+ * time-out of that round, it asks again within 30 seconds.
+ */
+export const RETRY_STOPPED_MS = 20000;
 /** This is how long a running application goes without an exchange that could bring a revision. */
 export const REFRESH_MS = 86400000;
 /** This is how long a client stays with a standby before it tries the main again [CLI-7]. */

@@ -4,8 +4,8 @@ import { createInterface } from "node:readline";
 import { answerer, launched, microseconds } from "./operations.mjs";
 
 const sdk = () => import("../dist/node.js");
-const answer = answerer(sdk, (dir) => ({ dir }), {
-  sdk: () => ({ name: "TypeScript", processes: 0, version: 6 }),
+const answer = answerer(sdk, (dir) => ({ dir: dir || undefined }), {
+  sdk: () => ({ name: "TypeScript", processes: 0, version: 7 }),
   deviceCode: async ({ directory, product }) => ({ code: await (await sdk()).deviceCode(product, { dir: directory }) }),
   load: async () => ({ microseconds: await microseconds(sdk) }),
 });

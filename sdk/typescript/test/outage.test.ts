@@ -39,17 +39,17 @@ class Network {
     throw new TypeError("no answer");
   }
 
-  /** Lets time pass, in which a client has to stay valid. Time stands still while the server works. */
-  async pass(milliseconds: number, client: Client): Promise<void> {
+  /** Lets time pass, in which a given client has to stay valid. Time stands still while the server works. */
+  async pass(milliseconds: number, client?: Client): Promise<void> {
     for (let passed = 0; passed < milliseconds; passed += 1000) {
       await vi.advanceTimersByTimeAsync(1000);
-      expect(client.reason).toBeUndefined();
+      expect(client?.reason).toBeUndefined();
       while (this.#contacts > 0 && !this.#swallowed) await setImmediate();
     }
   }
 }
 
-test.each(["refuses", "swallows"])("an outage that %s requests stops nobody, at any tenth of a slot", async (kind) => {
+async function withSeat(kind: string) {
   const server = await TestServer.start();
   const licenseKey = await server.ask("item cad Cad concurrent-device 1; OveruseBudget: 0");
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "performance", "Date"] });
@@ -61,11 +61,29 @@ test.each(["refuses", "swallows"])("an outage that %s requests stops nobody, at 
     { store: new MemoryStore(), deployment: "server", bootClock: () => performance.now() + 1, machine: [], turn },
   );
   await client.checkIn();
+  return { network, client };
+}
+
+test.each(["refuses", "swallows"])("an outage that %s requests stops nobody, at any tenth of a slot", async (kind) => {
+  const { network, client } = await withSeat(kind);
   for (let tenth = 0; tenth < 10; tenth++) {
     network.down = true;
     await network.pass(OUTAGE_MS, client);
     network.down = false;
     await network.pass(SLOT_MS + SLOT_MS / 10 - OUTAGE_MS, client);
+  }
+  await client.close(0);
+});
+
+test.each(["refuses", "swallows"])("after a long outage that %s requests, work goes on in 30 s [APP-5]", async (kind) => {
+  const { network, client } = await withSeat(kind);
+  for (let outage = 0; outage < 3; outage++) {
+    network.down = true;
+    await network.pass(5 * SLOT_MS);
+    expect(client.valid).toBe(false);
+    network.down = false;
+    await network.pass(31_000); // time passes in whole seconds
+    expect(client.valid).toBe(true);
   }
   await client.close(0);
 });

@@ -18,8 +18,8 @@ import java.util.function.IntConsumer;
 import java.util.logging.Logger;
 import muster.client.internal.Background;
 import muster.client.internal.Check;
-import muster.client.internal.Events;
 import muster.client.internal.Entered;
+import muster.client.internal.Events;
 import muster.client.internal.Faults;
 import muster.client.internal.Problems;
 import muster.client.internal.Repeats;
@@ -27,6 +27,7 @@ import muster.client.internal.Sentences;
 import muster.client.internal.Session;
 import muster.client.internal.Setup;
 import muster.client.internal.Standing;
+import muster.client.internal.Start;
 import muster.client.internal.Threads;
 import muster.client.internal.Timing;
 import muster.client.internal.Waiter;
@@ -71,9 +72,9 @@ public final class Client implements AutoCloseable {
   /** A release has stopped the background work, which goes on with the next grant. */
   private volatile boolean paused;
 
-  private Client(Setup setup, boolean printsProblems) {
-    problems = new Problems(printsProblems);
-    session = new Session(setup, problems);
+  private Client(Session session, Problems problems) {
+    this.problems = problems;
+    this.session = session;
     events = new Events(session);
   }
 
@@ -91,18 +92,10 @@ public final class Client implements AutoCloseable {
     long wait = millis(options.startTimeout);
     Call whole = new Call(wait, wait);
     Entered entered = options.entered(licenseKey, vendorKey, product, whole);
-    Client client = new Client(options.toStart(entered, vendorKey, product), !options.quiet);
-    try {
-      if (entered.hasCode()) { // the buyer may have bought an upgrade
-        client.session.refreshAtStart(client.problems);
-      }
-      client.getGrant(entered.hosted() == null ? wait : Math.max(1, whole.remaining()), options);
-    } catch (RuntimeException e) {
-      client.close(Duration.ZERO);
-      entered.keep(e, client.problems);
-      throw entered.explain(e);
-    }
-    entered.keep(null, client.problems);
+    Problems problems = new Problems(!options.quiet);
+    Setup setup = options.toStart(entered, vendorKey, product);
+    Start start = new Start(setup, entered, problems, options.waitForSeat, options.onPosition);
+    Client client = new Client(start.run(wait, whole), problems);
     if (!client.session.damage().isEmpty()) {
       client.problems.accept(new MusterException(Code.DISK_FAILED, client.session.damage(), "check the disk", ""));
     }
@@ -110,35 +103,6 @@ public final class Client implements AutoCloseable {
     client.start();
     client.finishAtShutdown();
     return client;
-  }
-
-  /** Checks in if the application can't work without that. A short program would never renew in the background. */
-  private void getGrant(long millis, Options options) {
-    if (!options.waitForSeat.isZero()) {
-      session.waitForLostSeats();
-    }
-    Standing standing = standing();
-    Waiter waiter = new Waiter(session, options.waitForSeat, options.onPosition, problems);
-    if (standing.valid() && standing.now < session.renewAt(standing)) {
-      return;
-    }
-    Call call = standing.valid() ? new Call(Timing.START_RENEWAL_MILLIS, 0) : new Call(millis, millis);
-    try {
-      if (standing.left == 0) {
-        session.send(call); // a report brings new credit
-      }
-      if (standing.valid()) {
-        new Waiter(session, Duration.ZERO, null, problems).checkIn(call);
-      } else if (standing.left != 0 || !isValid()) {
-        waiter.checkIn(call);
-      }
-    } catch (MusterException e) {
-      if (standing.valid() && !isValid() && !options.waitForSeat.isZero()) { // the renewal has ended the grant
-        waiter.checkIn(new Call(millis, millis));
-      } else if (!isValid()) { // else the background work tries again, and reports what fails
-        throw e;
-      }
-    }
   }
 
   /** The client stays open, so other shutdown hooks can still count. */
@@ -206,7 +170,8 @@ public final class Client implements AutoCloseable {
 
   /** Opens the directory. This does not connect. */
   public static Client open(Options options) {
-    return new Client(options.toOpen(), false);
+    Problems problems = new Problems(false);
+    return new Client(new Session(options.toOpen(), problems), problems);
   }
 
   /** Asks the server for a grant, for at most 10 seconds. */
@@ -547,7 +512,12 @@ public final class Client implements AutoCloseable {
   /** Asks each server once: a program should not end later because it is offline. */
   private void sendLast(long millis) {
     try {
-      if (session.unsent() > 0) {
+      if (!session.hasUsageToSend()) {
+        return;
+      }
+      if (millis == Timing.LAST_SEND_MILLIS) { // the default
+        session.briefly(millis, session::send);
+      } else {
         session.send(new Call(millis, 0));
       }
     } catch (MusterException e) {

@@ -5,6 +5,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Collectors;
 import muster.client.internal.Check;
+import muster.client.internal.Sentences;
 
 /** The result of {@link Client#check}. It holds no password, so it can go to a help desk. */
 public final class Diagnosis {
@@ -33,7 +34,8 @@ public final class Diagnosis {
     step = ok ? "" : Check.name(furthest.failed);
     code = furthest.code;
     remedy = furthest.remedy;
-    summary = summary(deciding, failures.size(), checks.size());
+    summary = summary(deciding, failures.size(), checks.size())
+        + (ok && deciding.restricted ? " " + Sentences.NAME_NOT_TESTED : "");
     report = checks.stream().map(check -> check + "\n").collect(Collectors.joining()) + summary + "\n";
   }
 

@@ -122,7 +122,7 @@ public final class Options {
     return this;
   }
 
-  /** An application id or process name, if the project asks for one. */
+  /** An application id for projects that ask for one; default: the process name. */
   public Options validation(String name) {
     validation = text(name);
     return this;

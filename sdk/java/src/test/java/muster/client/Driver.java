@@ -73,7 +73,8 @@ public final class Driver {
   private String answer(Map<String, String> q) {
     switch (q.get("op")) {
       case "sdk":
-        return object("name", name, "processes", 0, "version", 6, "datagrams", 1);
+        int version = name.equals("Android") ? 6 : 7; // an app has no home
+        return object("name", name, "processes", 0, "version", version, "datagrams", 1);
       case "valid":
         return client.reason().map(why -> object("valid", 0, "reason", why.code().name(), "text", why.getMessage()))
             .orElse(object("valid", 1));
@@ -231,10 +232,13 @@ public final class Driver {
   }
 
   private Options options(Map<String, String> q) {
-    Options options = defaults.apply(new Options()).directory(Paths.get(q.get("directory")))
+    Options options = defaults.apply(new Options())
         .licenseKey(q.get("licenseKey")).vendorKey(q.get("vendorKey")).product(q.get("product"))
         .version(number(q, "version")).modules(q.get("modules")).chargeWay(q.get("chargeWay")).edition(q.get("edition"))
         .instances(number(q, "instances")).label(q.get("label")).released(q.get("released")).user(q.get("user"));
+    if (!q.get("directory").isEmpty()) {
+      options.directory(Paths.get(q.get("directory")));
+    }
     if (q.containsKey("deployment")) {
       options.deployment(q.get("deployment"));
     }

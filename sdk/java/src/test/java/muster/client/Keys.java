@@ -10,12 +10,13 @@ import muster.client.internal.wire.Writer;
 public final class Keys {
   private Keys() {}
 
-  /** A key for the same project and server, with other addresses. They are TCP unless they begin with udp://. */
+  /** A key for the same project and server, with other addresses. They are TCP unless they name a scheme. */
   public static String withAddresses(LicenseKey key, List<String> hostPorts) {
     Writer out = new Writer().u8(0).string8(key.project).string8(key.organization);
     out.u8(1).bytes(key.addresses.get(0).serverKey).u8(hostPorts.size());
     for (String hostPort : hostPorts) {
-      out.u8(hostPort.startsWith("udp://") ? 2 : 1).u8(0).string8(hostPort.replace("udp://", ""));
+      int transport = hostPort.startsWith("udp://") ? 2 : hostPort.startsWith("http://") ? 4 : 1;
+      out.u8(transport).u8(0).string8(hostPort.replaceFirst("^\\w+://", ""));
     }
     byte[] bytes = out.done();
     return "muster1" + base32(new Writer().bytes(bytes).u32(Bytes.crc32(bytes, 0, bytes.length)).done());

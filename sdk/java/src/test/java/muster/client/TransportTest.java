@@ -3,6 +3,7 @@ package muster.client;
 import static muster.client.ClientTest.refused;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
@@ -62,6 +63,49 @@ class TransportTest extends WithServer {
     assertEquals(uses, server.uses(), "uses");
     assertEquals(connections, network.connections.get(), "connections");
     assertEquals(pings, network.pings.get(), "pings");
+  }
+
+  @Test
+  void asksAgainSoonWithoutAGrant() throws Exception { // [APP-5]
+    client.close();
+    client = Client.start(Network.licenseKey(network), server.vendorKey, "Reader",
+        new Options().directory(home).version(3).quiet(true).platform(laptop));
+    network.dropsConnections = true;
+    network.dropsDatagrams = true;
+    Duration step = Duration.ofDays(100);
+    for (int round = 0; round <= 8; round++) { // by then, a pause that only doubles is over two minutes
+      int before = network.connections.get();
+      laptop.slept += step.toMillis();
+      assertTimeoutPreemptively(PATIENCE, () -> {
+        while (network.connections.get() == before || !backgroundRests()) {
+          Thread.sleep(50);
+        }
+      });
+      step = Duration.ofSeconds(20);
+    }
+    assertFalse(client.isValid());
+  }
+
+  private static boolean backgroundRests() {
+    return Thread.getAllStackTraces().values().stream().flatMap(Arrays::stream)
+        .anyMatch(frame -> frame.getMethodName().equals("waitUntil"));
+  }
+
+  @Test
+  void returnsFromHttpToTcp() { // [APP-5]
+    LicenseKey key = LicenseKey.parse(server.licenseKey);
+    String both = Keys.withAddresses(key, List.of(network.hostPort(), key.addresses.get(1).toString()));
+    client.close();
+    client = Client.open(server.reader(home).licenseKey(both).platform(laptop));
+    network.dropsConnections = true;
+    client.checkIn(PATIENCE);
+    network.dropsConnections = false;
+    network.connections.set(0);
+    client.checkIn(PATIENCE);
+    assertEquals(0, network.connections.get(), "connections right after the fallback");
+    laptop.slept += Duration.ofMinutes(6).toMillis();
+    client.checkIn(PATIENCE);
+    assertEquals(1, network.connections.get(), "connections two slots later");
   }
 
   @Test

@@ -155,6 +155,9 @@ public final class Background {
     if (!answered && standing.grant != null) {
       pause = Math.min(pause, Pauses.retryLimit(standing.grant.activeUntil * 1000 - standing.now));
     }
+    if (!answered && !standing.valid()) {
+      pause = Math.min(pause, Pauses.retryStopped());
+    }
     return standing.now + Math.max(Timing.RETRY_FIRST_MILLIS, Math.min(pause, slot));
   }
 

@@ -26,6 +26,8 @@ public final class Check {
   public final Address address;
   /** The server said yes or no, so an application would ask no further address. */
   public boolean decided;
+  /** The project or its item serves only some names, and the check has named none. */
+  public boolean restricted;
   /** Null if no step has failed. */
   public Step failed;
   public String what = "";
@@ -79,6 +81,9 @@ public final class Check {
         fail(Step.PROJECT, "the server does not take the ticket that it gave", "try again");
       } else {
         judge(setup, verdict);
+        probe.process = Bytes.hex(Bytes.random(16)); // no project lists it
+        Answer unlisted = setup.use.validation.isEmpty() ? route.ask(ticket, probe, Bytes.random32()) : null;
+        restricted = unlisted != null && unlisted.code != 0;
       }
     } catch (Setback setback) {
       decided = setback.unreadable(); // a server of an earlier release knows no probes

@@ -1,6 +1,7 @@
 package muster.client.internal;
 
 import java.util.Arrays;
+import java.util.Optional;
 import java.util.function.Function;
 import muster.client.Code;
 import muster.client.MusterException;
@@ -16,6 +17,7 @@ import muster.client.internal.wire.DeviceLicense;
 import muster.client.internal.wire.Line;
 import muster.client.internal.wire.Malformed;
 import muster.client.internal.wire.Proof;
+import muster.client.internal.wire.Use;
 import muster.client.internal.wire.VerifiedGrant;
 
 /** What a device does without a server: it verifies its grant, tells whether it is valid, and counts. */
@@ -164,6 +166,36 @@ class Device {
     License license = state.license(use);
     VerifiedGrant held = grantOf(license);
     return new Standing(this, held, fault, state, held == null || held.credit == 0 ? -1 : state.left(license));
+  }
+
+  /** A valid grant for another use, such as an earlier version, that covers this one too [APP-3]. */
+  Optional<License> coveringIn(DeviceState state) {
+    License own = state.license(use);
+    boolean ended = own.freed || own.givenBack();
+    return ended || covers(own, setup.use) ? Optional.empty() : state.otherLicense(use, this::covers);
+  }
+
+  private synchronized boolean covers(License license, Use asked) {
+    if (!asked.validation.equals(setup.use.validation) || asked.instances < setup.use.instances) {
+      return false; // the server checks these
+    }
+    try {
+      VerifiedGrant other = new VerifiedGrant(license.grant, new Proof(license.proof, setup.vendor), uuid, setup.use);
+      return clock.now() < other.activeUntil * 1000 && (other.machine == 0 || hasMachineOf(other))
+          && (setup.key.project.isEmpty() || setup.key.project.equals(other.project));
+    } catch (Malformed | MusterException none) {
+      return false;
+    }
+  }
+
+  /** Follows a check-in without an answer. That one stays in the queue, so the server decides when it is back. */
+  void takeCoveringGrant() {
+    if (!standing().valid() && store.read(this::coveringIn).isPresent()) {
+      update(Store.WAIT_MILLIS, state -> {
+        coveringIn(state).ifPresent(other -> state.shareGrant(use, other));
+        return null;
+      });
+    }
   }
 
   /** How things stand now. */

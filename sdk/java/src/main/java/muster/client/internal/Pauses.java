@@ -28,6 +28,11 @@ final class Pauses {
     return limit - ThreadLocalRandom.current().nextLong(limit / 4);
   }
 
+  /** The same while the application can't work. */
+  static long retryStopped() {
+    return Timing.RETRY_STOPPED_MILLIS - ThreadLocalRandom.current().nextLong(Timing.RETRY_STOPPED_MILLIS / 2);
+  }
+
   /** After a refusal: until shortly before the grant's end, when there may be room again, and then until that end. */
   static long retryAtEnd(long left) {
     long early = left > 2 * Timing.CALL_TIMEOUT_MILLIS ? Timing.CALL_TIMEOUT_MILLIS : 0;

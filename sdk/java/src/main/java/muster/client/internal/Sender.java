@@ -8,11 +8,13 @@ import java.util.Map;
 import java.util.function.Consumer;
 import muster.client.Code;
 import muster.client.MusterException;
+import muster.client.internal.host.Host;
 import muster.client.internal.net.Call;
 import muster.client.internal.net.Link;
 import muster.client.internal.store.Change;
 import muster.client.internal.store.DeviceState;
 import muster.client.internal.store.Facts;
+import muster.client.internal.store.Projects;
 import muster.client.internal.store.Stream;
 import muster.client.internal.wire.Answer;
 import muster.client.internal.wire.Bytes;
@@ -189,11 +191,16 @@ final class Sender {
     seatKept = false;
     link.exchange(call, new Request(Request.PING));
     device.leave(); // first, so that one of two programs that release together finds no other
+    Projects projects = device.setup.projects();
     try {
-      change(call, state -> stream.release(state, device.programs, device.setup.sharesUuid()));
+      boolean twinHolds = projects != null && projects.twinHolds(device.uuid, grant.item);
+      change(call, state -> stream.release(state, device.programs, device.setup.sharesUuid(), twinHolds));
     } catch (MusterException e) {
       device.join();
       throw e;
+    }
+    if (projects != null && device.store.read(state -> state.releases(grant.item))) {
+      projects.endTwinGrants(device.uuid, grant.item);
     }
     change(call, state -> device.programs.forgetBorrowers(state, grant.item));
     drain(call, state -> { });
@@ -289,6 +296,10 @@ final class Sender {
       request.terms = Request.TERM_CREDIT | Request.TERM_ITEM_V2 | Request.TERM_REMAINING | Request.TERM_REASONS
           | (label.isEmpty() ? 0 : Request.TERM_LABEL);
       request.machine = Facts.toBind(device.machine);
+      if (request.use.goesByProcess()) { // the name is not stored, so a renamed program keeps its grant
+        request.process = Host.processName();
+        request.terms |= Request.TERM_PROCESS;
+      }
     } else if (change.type == Request.REPORT && isMetered(state, change.item)) {
       request.terms = Request.TERM_REMAINING;
     }
@@ -429,6 +440,9 @@ final class Sender {
       return new MusterException(general.code(), general.text(), Faults.LARGER_QUOTA, general.item());
     } else if (general.code() == Code.LIMIT_EXCEEDED && seats) {
       return Faults.refusal(answer, new String[] {Sentences.SEATS_TAKEN, Sentences.SEATS_TAKEN_REMEDY});
+    } else if (general.code() == Code.VALIDATION_MISMATCH && device.setup.use.goesByProcess()) {
+      return new MusterException(general.code(), general.text(),
+          String.format(Sentences.ALLOW_PROCESS, Host.processName()), "");
     } else if (general.code() == Code.EXPIRED && known && standing.licenseOver()) {
       return new MusterException(general.code(), "the license has expired", Sentences.LICENSE_ENDED_REMEDY,
           general.item());

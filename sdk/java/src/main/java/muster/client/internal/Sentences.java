@@ -26,6 +26,15 @@ public final class Sentences {
   /** This has the seconds waited and the last position. */
   public static final String NO_SEAT_CAME_FREE =
       "no seat came free within %s s; this device was at position %s of the queue";
+  /** This is the remedy of VALIDATION_MISMATCH for an application that names no value. It has the name. */
+  public static final String ALLOW_PROCESS =
+      "have the operator add the process name \"%s\" to the project";
+  /** This follows a check that has passed without a validation value. */
+  public static final String NAME_NOT_TESTED =
+      "Not tested: only some process names, application ids or domains are served. Give yours as the validation value.";
+  /** This is the remedy for files that belong to another user. It has the directory. */
+  public static final String OWN_DIRECTORY =
+      "if the program ran as root before, run: sudo chown -R $USER '%s'";
   /** This is the reason before the first check-in, and after a release. */
   public static final String NO_GRANT =
       "nothing was granted yet";

@@ -2,7 +2,6 @@ package muster.client.internal;
 
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Set;
@@ -18,6 +17,8 @@ import muster.client.MusterException;
 import muster.client.Options.Copied;
 import muster.client.internal.net.Call;
 import muster.client.internal.net.Link;
+import muster.client.internal.store.AwayNote;
+import muster.client.internal.store.Claim;
 import muster.client.internal.store.Directory;
 import muster.client.internal.store.Facts;
 import muster.client.internal.store.Restorer;
@@ -25,13 +26,11 @@ import muster.client.internal.wire.Bytes;
 import muster.client.internal.wire.Crypto;
 import muster.client.internal.wire.DeviceLicense;
 import muster.client.internal.wire.Reader;
-import muster.client.internal.wire.Request;
-import muster.client.internal.wire.User;
 import muster.client.internal.wire.VerifiedGrant;
 
 /**
  * An open directory with its way to the server. Calls that talk to the server take turns; no other waits for them.
- * Under a device license there is no link and no sender.
+ * Under a device license there is no link, no sender and no patience.
  */
 public final class Session {
   /** Calls that wait for a seat. */
@@ -40,7 +39,11 @@ public final class Session {
   volatile boolean waitsForSeats;
   /** Gets the problems of the directory, and that of a seat which a release leaves taken. */
   final Consumer<MusterException> problems;
+  /** It ends with the session. */
+  volatile Claim claim = Claim.NONE;
+
   private final Setup setup;
+  private final Patience patience;
   private final Directory directory;
   private final ServerClock clock;
   private final ReentrantLock turn = new ReentrantLock(true);
@@ -60,6 +63,7 @@ public final class Session {
     this.setup = setup;
     this.problems = problems;
     clock = new ServerClock(setup.platform);
+    patience = setup.hasDeviceLicense() ? null : new Patience(new AwayNote(setup.directory, setup.key));
     try {
       directory = setup.openDirectory();
       become(setup.uuidIn(directory));
@@ -146,12 +150,28 @@ public final class Session {
     return withDevice(d -> d.store.unsent() + directory.unsentElsewhere(d.store));
   }
 
+  /** Whether there is usage to send, also of other machines and projects. */
+  public boolean hasUsageToSend() {
+    return unsent() > 0 || withDevice(d -> new OthersUsage(d, directory).waitsInOtherDirectories());
+  }
+
+  boolean hasCoveringGrant() {
+    return !setup.hasDeviceLicense() && withDevice(d -> d.store.read(d::coveringIn).isPresent());
+  }
+
+  /** Makes a call that the application can do without, see {@link Patience}. */
+  public void briefly(long millis, Consumer<Call> work) {
+    if (patience != null) {
+      patience.call(millis, work);
+    }
+  }
+
   public String damage() {
     return directory.damage();
   }
 
   /** From now on, the background work waits in the server's queue whenever the seat is lost. */
-  public void waitForLostSeats() {
+  void waitForLostSeats() {
     waitsForSeats = true;
   }
 
@@ -172,7 +192,7 @@ public final class Session {
   }
 
   /** Asks for a new revision now, unless the start checks in anyway. */
-  public void refreshAtStart(Consumer<MusterException> problems) {
+  void refreshAtStart(Consumer<MusterException> problems) {
     Standing standing = standing();
     if (standing.valid() && standing.now < renewAt(standing)) {
       sender.refreshDue = true;
@@ -264,6 +284,11 @@ public final class Session {
           checkIn.run();
         }
       });
+    } catch (MusterException e) {
+      if (Faults.isAway(e) && !closed) {
+        withDevice(d -> d).takeCoveringGrant();
+      }
+      throw e;
     } finally {
       refusals.forEach(problems);
     }
@@ -312,27 +337,7 @@ public final class Session {
 
   private void sendAll(Call call, List<MusterException> refusals) {
     sender.send(call);
-    if (directory.unsentElsewhere(device.store) == 0) {
-      return;
-    }
-    link.exchange(call, new Request(Request.PING));
-    directory.sendElsewhere(device.store, (store, uuid) -> {
-      Link ownLink = new Link(setup.platform, setup.key, uuid, clock::listen);
-      Sender other = new Sender(new Device(setup, directory.machine, store, uuid, clock), ownLink);
-      // The refusals of another user say nothing about this application's license.
-      boolean ours = Arrays.equals(uuid, device.uuid) || setup.user == null && !User.is(uuid);
-      try {
-        other.send(call);
-      } catch (MusterException e) {
-        if (ours || !Hosted.isRefusal(e)) {
-          throw e;
-        }
-      } finally {
-        refusals.addAll(ours ? other.takeRefusals() : Collections.emptyList());
-        ownLink.close();
-        ownLink.hangUp();
-      }
-    });
+    new OthersUsage(device, directory).send(call, link, refusals);
   }
 
   /** Sends all usage, and gives the seat back [CLI-6]. */
@@ -377,6 +382,9 @@ public final class Session {
       throw e.code() == Code.UNREACHABLE && !closed ? withStanding(e) : e;
     } finally {
       calls.remove(call);
+      if (call.answered()) {
+        patience.answered();
+      }
     }
   }
 
@@ -459,5 +467,6 @@ public final class Session {
       d.close();
       return null;
     });
+    claim.drop();
   }
 }

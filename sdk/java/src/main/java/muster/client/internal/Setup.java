@@ -1,6 +1,9 @@
 package muster.client.internal;
 
+import java.io.File;
+import java.io.FileNotFoundException;
 import java.io.IOException;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Collections;
@@ -13,6 +16,8 @@ import muster.client.internal.host.Host;
 import muster.client.internal.host.Unreadable;
 import muster.client.internal.store.Directory;
 import muster.client.internal.store.Facts;
+import muster.client.internal.store.OtherHome;
+import muster.client.internal.store.Projects;
 import muster.client.internal.wire.Bytes;
 import muster.client.internal.wire.Crypto;
 import muster.client.internal.wire.DeviceLicense;
@@ -50,6 +55,8 @@ public final class Setup {
   /** The client UUID that the device has without a user, once the directory is open. */
   volatile byte[] deviceUuid;
   Path directory;
+  /** The default directory of the license key, of which that one may be a part; null if the application names one. */
+  Path defaultDirectory;
   private String label = "";
   Copied copied;
   /** Null unless the license key came for an activation code. */
@@ -131,7 +138,8 @@ public final class Setup {
     if (use.product.isEmpty()) {
       throw Faults.missing("product");
     }
-    directory = path != null ? path : deviceLicense == null ? defaultDirectory() : namedDirectory();
+    directory = path != null ? path : deviceLicense == null ? usualDirectory() : namedDirectory();
+    defaultDirectory = path == null && key != null ? directory : null;
     copied = choice;
     return this;
   }
@@ -158,7 +166,14 @@ public final class Setup {
     if (hosted != null) { // the state stays the same when the license moves to another host
       servers.add("hosted " + Bytes.hex(Arrays.copyOf(Crypto.sha256(Bytes.utf8(key.project)), 16)));
     }
-    return new Directory(directory, servers, machine, uuid == null ? copied : null);
+    Directory opened = new Directory(directory, servers, machine, uuid == null ? copied : null);
+    if (directory.equals(defaultDirectory)) {
+      projects().keepKey();
+      if (uuid == null && copied == Copied.CONTINUES) {
+        projects().inherit(machine);
+      }
+    }
+    return opened;
   }
 
   /** The client UUID to use with a directory. */
@@ -181,7 +196,13 @@ public final class Setup {
   }
 
   MusterException unusable(IOException cause) {
-    return Faults.of(Code.BAD_DIRECTORY, "the directory " + directory + " can't be used", cause);
+    MusterException fault = Faults.of(Code.BAD_DIRECTORY, "the directory " + directory + " can't be used", cause);
+    boolean denied = cause instanceof AccessDeniedException || cause instanceof FileNotFoundException;
+    if (defaultDirectory == null || !denied || File.separatorChar != '/') {
+      return fault;
+    }
+    String remedy = fault.remedy() + "; " + String.format(Sentences.OWN_DIRECTORY, defaultDirectory.getParent());
+    return (MusterException) new MusterException(fault.code(), fault.text(), remedy, "").initCause(cause);
   }
 
   /** The device code. It makes the directory and its client UUID if they are missing. */
@@ -241,25 +262,25 @@ public final class Setup {
    * product's directory with that client UUID.
    */
   private Path namedDirectory() {
-    Path usual = defaultDirectory();
-    String prefix = usual.getFileName().toString().replaceFirst("[^-]+$", "");
-    return Directory.withUuid(usual.getParent(), prefix, deviceLicense.namedDevice()).orElse(usual);
+    Path usual = usualDirectory();
+    return Directory.withUuid(usual.getParent(), Projects.prefixOf(use.product), deviceLicense.namedDevice())
+        .orElse(usual);
   }
 
-  /**
-   * A directory for this product and project, named as in the other SDKs. The name does not depend on addresses,
-   * passwords or vendor keys, so the device stays the same when they change.
-   */
-  private Path defaultDirectory() {
-    String owner = key == null ? "\0" + NO_PROJECT : key.organization + "\0" + key.project;
-    byte[] hash = Crypto.sha256(Bytes.utf8(use.product + "\0" + owner));
-    String name = use.product.replaceAll("[^A-Za-z0-9]+", "_");
-    name = name.substring(0, Math.min(32, name.length())) + "-" + Bytes.hex(Arrays.copyOf(hash, 8));
-    return defaultParent(platform).resolve(name);
+  private Path usualDirectory() {
+    return defaultParent(platform).resolve(key == null ? Projects.nameOf(use.product, "", NO_PROJECT)
+        : Projects.nameOf(use.product, key.organization, key.project));
+  }
+
+  /** Null unless the directory is the default one of a license key. */
+  Projects projects() {
+    return defaultDirectory == null ? null : new Projects(defaultDirectory, use.product, key, hosted != null);
   }
 
   /** The folder that has the default directories. */
   static Path defaultParent(Platform platform) {
-    return platform.stateHome().resolve("muster");
+    Path parent = platform.stateHome().resolve("muster");
+    OtherHome.note(parent);
+    return parent;
   }
 }

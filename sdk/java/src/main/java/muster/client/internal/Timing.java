@@ -9,12 +9,23 @@ public final class Timing {
   public static final long START_RENEWAL_MILLIS = 2000;
   /** This is how long the end of a program waits for a server [SDK-7]. */
   public static final long LAST_SEND_MILLIS = 5000;
+  /** This is how long a start or an end waits for a server that was away less than a slot ago [APP-4]. */
+  public static final long FIRST_ANSWER_MILLIS = 100;
+  /** This is the shortest wait without an answer that counts for this. A quicker failure delays nobody. */
+  public static final long AWAY_AFTER_MILLIS = 500;
+  /** This is the least time for an answer at the first address, if that leaves half to the others [APP-5]. */
+  public static final long FIRST_ADDRESS_MILLIS = 2500;
   /** This is how often the background work reads clock and directory. Timers stand still while a machine sleeps. */
   public static final long LOOK_MILLIS = 5000;
   /** This is the first pause after a round without an answer. It doubles. */
   public static final long RETRY_FIRST_MILLIS = 1000;
   /** This is the longest pause between two rounds of the background work, also after a refusal. */
   public static final long RETRY_MAX_MILLIS = 180000;
+  /**
+   * This is the longest pause after a round without an answer while the application can't work. With the
+   * time-out of that round, it asks again within 30 seconds.
+   */
+  public static final long RETRY_STOPPED_MILLIS = 20000;
   /** This is how long a running application goes without an exchange that could bring a revision. */
   public static final long REFRESH_MILLIS = 86400000;
   /** This is how long a client stays with a standby before it tries the main again [CLI-7]. */

@@ -99,6 +99,11 @@ public class Host implements Platform {
     }
   }
 
+  /** The name by which an operator allows this program [PRJ-5]: that of its launcher from jpackage, or "java". */
+  public static String processName() {
+    return new File(System.getProperty("jpackage.app-path", "java")).getName().replaceFirst("\\.exe$", "");
+  }
+
   @Override
   public Path stateHome() {
     String given = System.getenv().getOrDefault("XDG_STATE_HOME", "");

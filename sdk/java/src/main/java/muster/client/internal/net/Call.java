@@ -12,6 +12,11 @@ public final class Call {
   private final long began = System.nanoTime();
   private volatile long millis;
   private volatile long retryMillis;
+  /** The longest time that {@link #remaining} returns. */
+  private long waitMax = Long.MAX_VALUE;
+  private long silenceMax = Long.MAX_VALUE;
+  private long silenceNanos;
+  private boolean answered;
   private boolean canceled;
   private Closeable socket;
 
@@ -27,7 +32,39 @@ public final class Call {
 
   /** In milliseconds. */
   public long remaining() {
-    return Math.max(0, millis - passed());
+    return Math.max(0, Math.min(waitMax, millis - passed()));
+  }
+
+  /** The rest of this time, in which no single wait for the network is longer. A cold JVM computes in between. */
+  Call withWaitsOf(long most) {
+    Call time = new Call(remaining(), 0);
+    time.waitMax = most;
+    return time;
+  }
+
+  /** Limits the milliseconds that all addresses together have for a first answer. */
+  public void limitSilence(long most) {
+    silenceMax = most;
+  }
+
+  long silenceLeft() {
+    return answered ? Long.MAX_VALUE : Math.max(0, silenceMax - silence());
+  }
+
+  /** The milliseconds that it has waited in vain. */
+  public long silence() {
+    return TimeUnit.NANOSECONDS.toMillis(silenceNanos);
+  }
+
+  /** Notes how a wait has ended that began at a {@link System#nanoTime}. */
+  void noteWait(long since, boolean withAnswer) {
+    answered |= withAnswer;
+    silenceNanos += withAnswer ? 0 : System.nanoTime() - since;
+  }
+
+  /** Whether a license server has answered. */
+  public boolean answered() {
+    return answered;
   }
 
   /** Whether servers that fail are asked again. */

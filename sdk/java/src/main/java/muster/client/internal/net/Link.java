@@ -25,14 +25,13 @@ public final class Link {
   /** For one try at all addresses together. */
   private static final long ROUND_MILLIS = 10_000;
   private static final long PAUSE_MAX_MILLIS = 15_000;
-  /** On a standby, before the mains are tried again [CLI-7]. */
-  private static final long STANDBY_NANOS = TimeUnit.MILLISECONDS.toNanos(Timing.MAIN_RETRY_MILLIS);
   /** For a node that the license key lacks: devices may have no way to it. */
   private static final long OTHER_NODE_MILLIS = 2_000;
   /** How long a request is tried by datagram before TCP, and how long while the client closes. */
   static final long DATAGRAM_MILLIS = 2_000;
   private static final long LAST_DATAGRAM_MILLIS = 200;
 
+  private final Platform platform;
   private final Dialer dialer;
   private LicenseKey key;
   private final byte[] uuid;
@@ -53,6 +52,7 @@ public final class Link {
 
   /** The consumer gets the server's clock, and throws if that can't be right. */
   public Link(Platform platform, LicenseKey key, byte[] uuid, Supplier<LongConsumer> listen) {
+    this.platform = platform;
     dialer = new Dialer(platform);
     this.uuid = uuid;
     this.listen = listen;
@@ -118,7 +118,9 @@ public final class Link {
     List<Address> order = order();
     for (int i = 0; i < order.size(); i++) {
       try {
-        Answer answer = ask(call, order.get(i), round.remaining() / (order.size() - i), request);
+        long least = i == 0 ? Math.min(Timing.FIRST_ADDRESS_MILLIS, round.remaining() / 2) : 0;
+        long share = Math.max(least, round.remaining() / (order.size() - i));
+        Answer answer = ask(call, order.get(i), share, round, request);
         answered = order.get(i);
         return answer;
       } catch (Setback setback) {
@@ -129,13 +131,13 @@ public final class Link {
     return askOtherNode(call, request, mostTelling(setbacks).servedAt);
   }
 
-  /** The server that answered last comes first. From a standby, the mains are tried again after a while. */
+  /** The address that answered last comes first. From a standby or HTTP, it returns after a while [CLI-7], [APP-5]. */
   private List<Address> order() {
     List<Address> order = new ArrayList<>(addresses);
-    boolean onStandby = answered != null && answered.standby;
-    boolean back = onStandby && System.nanoTime() - mainsTried > STANDBY_NANOS;
-    if (!onStandby || back) {
-      mainsTried = System.nanoTime();
+    boolean fallback = answered != null && (answered.standby || !closing && !answered.isTcp() && order.get(0).isTcp());
+    boolean back = fallback && platform.bootMillis() - mainsTried > Timing.MAIN_RETRY_MILLIS;
+    if (!fallback || back) {
+      mainsTried = platform.bootMillis();
     }
     if (!back && order.remove(answered)) {
       order.add(0, answered);
@@ -143,12 +145,12 @@ public final class Link {
     return order;
   }
 
-  private Answer ask(Call call, Address address, long millis, Request request) throws Setback {
+  private Answer ask(Call call, Address address, long millis, Call round, Request request) throws Setback {
     if (route == null || route.address != address) {
       disconnect();
       route = new Route(dialer, address, call);
     }
-    route.limit(millis);
+    route.limit(millis, round.remaining());
     boolean plain = datagrams.suit(request) && ticket != null && !renewalDue() && route.peer() == null;
     return plain && datagrams.reach(address) ? askByDatagram(call, millis, request) : askOnRoute(request);
   }
@@ -160,7 +162,9 @@ public final class Link {
       return askOnRoute(request);
     }
     long limit = Math.min(millis * 2 / 5, closing ? LAST_DATAGRAM_MILLIS : DATAGRAM_MILLIS);
-    Answer answer = datagrams.ask(call, ticket, message, id, limit);
+    long began = System.nanoTime();
+    Answer answer = datagrams.ask(call, ticket, message, id, Math.min(limit, call.silenceLeft() / 2));
+    call.noteWait(began, answer != null);
     Losses losses = request.renewal ? datagrams.lostRenewals : datagrams.lostReports;
     if (answer != null && answer.type == Answer.TOO_LARGE) {
       return request.renewal ? askAfterLoss(request, losses) : askOnRoute(request);
@@ -209,7 +213,7 @@ public final class Link {
       return null;
     }
     try (Route other = new Route(dialer, new Address("tcp", false, Bytes.NONE, hostPort), call)) {
-      other.limit(OTHER_NODE_MILLIS);
+      other.limit(OTHER_NODE_MILLIS, OTHER_NODE_MILLIS);
       return other.ask(ticket, request, id);
     } catch (Setback unreached) {
       return null;

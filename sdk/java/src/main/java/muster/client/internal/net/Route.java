@@ -25,6 +25,9 @@ public final class Route implements Closeable {
   private final Dialer dialer;
   private final Call call;
   private Call time;
+  /** The time for an answer, until the server has given one. */
+  private long firstMillis = Long.MAX_VALUE;
+  private boolean answered;
   private Connection connection;
 
   public Route(Dialer dialer, LicenseKey.Address address, Call call) {
@@ -34,8 +37,9 @@ public final class Route implements Closeable {
     time = call;
   }
 
-  /** Gives what follows so many milliseconds. */
-  void limit(long millis) {
+  /** Gives what follows so many milliseconds. A server that has not answered yet gets only the first ones [APP-5]. */
+  void limit(long first, long millis) {
+    firstMillis = first;
     time = new Call(Math.min(millis, call.remaining()), 0);
   }
 
@@ -120,24 +124,35 @@ public final class Route implements Closeable {
   }
 
   private Frame exchange(Frame record) throws IOException, Setback {
+    long began = System.nanoTime();
+    try {
+      Frame reply = exchange(record, answered ? time : time.withWaitsOf(Math.min(firstMillis, call.silenceLeft())));
+      answered = true;
+      return reply;
+    } finally {
+      call.noteWait(began, answered);
+    }
+  }
+
+  private Frame exchange(Frame record, Call limit) throws IOException, Setback {
     URL url = url();
-    if (!address.transport.equals("tcp")) {
-      return new HttpPost(dialer, call, time, url).send(record);
+    if (!address.isTcp()) {
+      return new HttpPost(dialer, call, limit, url).send(record);
     }
     if (connection != null) {
       try {
-        return exchangeOnConnection(record);
+        return exchangeOnConnection(record, limit);
       } catch (EOFException | SocketException closed) { // a full server closes idle connections [FLEET-2]
         call.checkCanceled();
         close();
       }
     }
-    connection = dialer.connect(call, time, url.getHost(), url.getPort());
-    return exchangeOnConnection(record);
+    connection = dialer.connect(call, limit, url.getHost(), url.getPort());
+    return exchangeOnConnection(record, limit);
   }
 
-  private Frame exchangeOnConnection(Frame record) throws IOException {
-    connection.limit(time);
+  private Frame exchangeOnConnection(Frame record, Call limit) throws IOException {
+    connection.limit(limit);
     connection.write(record.encode());
     return receive();
   }

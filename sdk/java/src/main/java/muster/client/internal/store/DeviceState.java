@@ -3,7 +3,10 @@ package muster.client.internal.store;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.BiPredicate;
 import java.util.function.IntUnaryOperator;
 import muster.client.Code;
 import muster.client.internal.Faults;
@@ -12,6 +15,7 @@ import muster.client.internal.wire.GrantSummary;
 import muster.client.internal.wire.Line;
 import muster.client.internal.wire.Reader;
 import muster.client.internal.wire.Request;
+import muster.client.internal.wire.Use;
 import muster.client.internal.wire.Writer;
 
 /** All that a device keeps for one license server. It is stored in one piece. */
@@ -123,6 +127,20 @@ public final class DeviceState {
       }
     }
     return new License(use, Bytes.NONE, Bytes.NONE, 0);
+  }
+
+  /** The license of another use whose grant lasts longest, among those that pass a test with that use. */
+  public Optional<License> otherLicense(byte[] use, BiPredicate<License, Use> serves) {
+    return licenses.stream()
+        .filter(other -> !Arrays.equals(other.use, use) && !other.freed && serves.test(other, Use.decode(other.use)))
+        .max(Comparator.comparingLong(other -> new GrantSummary(other.grant).activeUntil));
+  }
+
+  /** Gives a use the grant of another one. */
+  public void shareGrant(byte[] use, License other) {
+    keepGrant(use, other.grant, other.proof, other.item);
+    keepCredit(other.item, other.credit);
+    keepRemaining(other.item, other.remaining);
   }
 
   public void keepGrant(byte[] use, byte[] grant, byte[] proof, long item) {

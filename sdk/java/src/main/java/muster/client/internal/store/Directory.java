@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import muster.client.Code;
 import muster.client.Options.Copied;
@@ -44,9 +45,51 @@ public final class Directory {
     Disk.makeFolder(states);
   }
 
+  /** The directory of another machine or project. It is not made. */
+  Directory(Path path, List<String> servers) {
+    this.servers = servers;
+    root = path.toAbsolutePath();
+    home = root;
+    machine = Facts.UNKNOWN;
+    states = home.resolve("java");
+  }
+
+  /** Whether a Java program has used it. */
+  boolean hasStates() {
+    return Files.isDirectory(states);
+  }
+
+  /** The states of a device, also those of the native SDKs. */
+  List<DeviceState> statesOf(byte[] uuid) {
+    List<DeviceState> all = allStates();
+    all.removeIf(state -> state.blank() || !state.belongsTo(uuid, servers));
+    return all;
+  }
+
+  private List<DeviceState> allStates() {
+    List<DeviceState> all = new ArrayList<>();
+    Disk.list(states, "").forEach(folder -> all.add(peek(folder)));
+    NativeFolder.all(home, damage::add).forEach(folder -> all.add(folder.state));
+    return all;
+  }
+
+  /** Tests the store of a device; false if there is none. */
+  boolean test(byte[] uuid, Predicate<Store> test) {
+    Path folder = ownFolder(uuid);
+    if (!Files.exists(folder)) {
+      return false;
+    }
+    try (Store store = open(folder, uuid)) {
+      return test.test(store);
+    } catch (IOException e) {
+      throw Faults.of(Code.DISK_FAILED, "the files in " + folder + " can't be used", e);
+    }
+  }
+
   /** The directory with a client UUID, among those in a folder whose names begin with a prefix. */
   public static Optional<Path> withUuid(Path parent, String prefix, byte[] uuid) {
-    return Disk.list(parent, prefix).stream().filter(home -> Identity.has(home, uuid)).findFirst();
+    return Disk.list(parent, prefix).stream().flatMap(home -> Parts.all(home).stream())
+        .filter(home -> Identity.has(home, uuid)).findFirst().map(Inheritance::origin);
   }
 
   /** The files that lead the next run to the same device. Those of other machines lead it to this machine's part. */
@@ -66,8 +109,13 @@ public final class Directory {
 
   /** The client UUID that is kept here. If its file is gone, the states have it too. */
   public byte[] uuid() throws IOException {
-    return Identity.uuid(home, machine, null, () -> usedUuids().stream().findFirst().orElseGet(() -> Bytes.random(16)),
+    return Identity.uuid(home, machine, null, () -> usedUuids().stream().findFirst().orElseGet(this::firstUuid),
         damage::add);
+  }
+
+  private byte[] firstUuid() {
+    byte[] inherited = Inheritance.of(home).uuid;
+    return inherited.length > 0 ? inherited : Bytes.random(16);
   }
 
   /** The one to use among the hard-bound UUIDs of this machine. The licensed one is empty without a device license. */
@@ -77,9 +125,7 @@ public final class Directory {
 
   /** The client UUIDs of all states without a user, the one that heard a server last in front. */
   private List<byte[]> usedUuids() {
-    List<DeviceState> known = new ArrayList<>();
-    Disk.list(states, "").forEach(folder -> known.add(peek(folder)));
-    NativeFolder.all(home, damage::add).forEach(folder -> known.add(folder.state));
+    List<DeviceState> known = allStates();
     known.removeIf(s -> s.blank() || User.is(s.uuid));
     return known.stream().sorted(Comparator.comparingLong(s -> -s.times.heard))
         .map(s -> s.uuid).collect(Collectors.toList());
@@ -152,6 +198,10 @@ public final class Directory {
     NativeFolder taken = converted(folder);
     DeviceState state = taken == null ? new DeviceState() : taken.state;
     state.uuid = uuid;
+    Inheritance heir = Inheritance.of(home);
+    if (state.deviceKey == 0 && Arrays.equals(heir.uuid, uuid)) {
+      state.deviceKey = heir.deviceKey;
+    }
     for (NativeFolder former : natives(uuid)) {
       for (License license : former.state.licenses) {
         if (state.license(license.use).grant.length == 0) {

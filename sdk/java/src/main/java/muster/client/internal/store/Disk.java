@@ -1,7 +1,6 @@
 package muster.client.internal.store;
 
 import java.io.File;
-import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.channels.ClosedByInterruptException;
@@ -9,6 +8,7 @@ import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.AccessDeniedException;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,7 +31,21 @@ final class Disk {
 
   private Disk() {}
 
+  /** Opens a file for reading and writing, and makes it if it is missing. */
+  static RandomAccessFile open(Path path) throws IOException {
+    if (OtherHome.has(path)) {
+      OtherHome.checkLinks(path);
+      try {
+        OtherHome.handOver(Files.createFile(path));
+      } catch (FileAlreadyExistsException e) {
+        // It keeps its owner.
+      }
+    }
+    return new RandomAccessFile(path.toFile(), "rw");
+  }
+
   static byte[] read(Path path) throws IOException {
+    OtherHome.checkLinks(path);
     try (RandomAccessFile file = new RandomAccessFile(path.toFile(), "r")) {
       return read(file);
     }
@@ -54,7 +68,8 @@ final class Disk {
   /** The same, by way of a given file beside it. */
   static void replace(Path path, Path beside, byte[] content) throws IOException {
     try {
-      try (FileOutputStream out = new FileOutputStream(beside.toFile())) {
+      try (RandomAccessFile out = open(beside)) {
+        out.setLength(0);
         out.write(content);
         out.getFD().sync();
       }
@@ -65,6 +80,8 @@ final class Disk {
   }
 
   static void move(Path from, Path to) throws IOException {
+    OtherHome.checkLinks(from.getParent());
+    OtherHome.checkLinks(to.getParent());
     retry(RETRY_MILLIS, () -> Files.move(from, to, StandardCopyOption.ATOMIC_MOVE));
     syncFolder(to.getParent());
     if (!from.getParent().equals(to.getParent())) {
@@ -74,7 +91,17 @@ final class Disk {
 
   /** Deletes a file or an empty folder, and returns whether it was there. */
   static boolean delete(Path path) throws IOException {
+    OtherHome.checkLinks(path.getParent());
     return retry(RETRY_MILLIS, () -> Files.deleteIfExists(path));
+  }
+
+  /** Deletes a file that does no harm if it stays. */
+  static void tryDelete(Path path) {
+    try {
+      delete(path);
+    } catch (IOException e) {
+      // A later call tries again.
+    }
   }
 
   interface Step<T> {
@@ -98,6 +125,7 @@ final class Disk {
 
   /** Makes a folder that only this user can read, and its parents. */
   static void makeFolder(Path folder) throws IOException {
+    OtherHome.checkLinks(folder);
     if (Files.isDirectory(folder)) {
       return;
     }
@@ -107,6 +135,7 @@ final class Disk {
     } else {
       Files.createDirectories(folder,
           PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+      OtherHome.handOver(folder);
     }
     syncFolder(folder.getParent());
   }

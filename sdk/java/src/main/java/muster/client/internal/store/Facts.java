@@ -95,6 +95,11 @@ public final class Facts {
     return Arrays.asList(digests);
   }
 
+  /** A client UUID for this machine that follows from another one, as in the native SDKs. */
+  byte[] derive(byte[] uuid) {
+    return Arrays.copyOf(Crypto.sha256(uuid, Bytes.fromHex(String.join("", digests().subList(0, MARKED)))), 16);
+  }
+
   private boolean knows(int fact) {
     return !digests[fact].equals(NONE);
   }

@@ -41,8 +41,24 @@ final class Identity {
 
   /** Whether a directory has this client UUID. */
   static boolean has(Path directory, byte[] uuid) {
+    return uuid.length > 0 && Arrays.equals(uuidIn(directory), uuid);
+  }
+
+  /** The client UUID of a directory; empty if there is none to read. */
+  static byte[] uuidIn(Path directory) {
     try {
-      return Arrays.equals(new Identity(directory, damage -> { }).uuid, uuid);
+      byte[] uuid = new Identity(directory, damage -> { }).uuid;
+      return uuid == null ? Bytes.NONE : uuid;
+    } catch (IOException | MusterException unreadable) {
+      return Bytes.NONE;
+    }
+  }
+
+  /** Whether a directory was last used on a machine. */
+  static boolean usedOn(Path directory, Facts here) {
+    try {
+      Identity known = new Identity(directory, damage -> { });
+      return known.uuid != null && !known.machine.other(here.like(known.machine));
     } catch (IOException | MusterException unreadable) {
       return false;
     }
@@ -85,23 +101,35 @@ final class Identity {
     if (stays && known.machine.updatedBy(here).digests().equals(known.machine.digests())) {
       return known.uuid;
     }
+    try {
+      return underGate(home, () -> new Identity(home, damage).write(home, here, refused, next));
+    } catch (IOException e) {
+      if (stays) { // only a fact has changed: the next run writes it
+        return known.uuid;
+      }
+      throw e;
+    }
+  }
+
+  /** Takes a step while no other process changes the directory's identity. */
+  static <T> T underGate(Path home, Disk.Step<T> step) throws IOException {
     Path gate = gate(home);
-    synchronized (Disk.monitor(gate)) {
-      try (RandomAccessFile file = new RandomAccessFile(gate.toFile(), "rw")) {
+    Disk.makeFolder(gate.getParent());
+    synchronized (gateMonitor(home)) {
+      try (RandomAccessFile file = Disk.open(gate)) {
         waitFor(file, gate);
-        return new Identity(home, damage).write(home, here, refused, next);
-      } catch (IOException e) {
-        if (stays) { // only a fact has changed: the next run writes it
-          return known.uuid;
-        }
-        throw e;
+        return step.run();
       }
     }
   }
 
   /** The file whose lock a process holds while it writes the device file. */
-  static Path gate(Path home) throws IOException {
-    return home.resolve("java").toRealPath().resolve("lock");
+  static Path gate(Path home) {
+    return home.resolve("java").resolve("lock");
+  }
+
+  static Object gateMonitor(Path home) throws IOException {
+    return Disk.monitor(home.resolve("java").toRealPath().resolve("lock"));
   }
 
   /** The lock ends when the file is closed. */

@@ -207,7 +207,7 @@ final class NativeFolder {
     } else if (Files.isDirectory(file)) {
       return false;
     }
-    try (RandomAccessFile open = new RandomAccessFile(file.toFile(), "rw");
+    try (RandomAccessFile open = Disk.open(file);
         FileLock lock = open.getChannel().tryLock()) {
       return lock == null;
     }

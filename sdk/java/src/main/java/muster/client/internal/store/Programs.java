@@ -21,7 +21,7 @@ public final class Programs {
   private static final String RUNNING = "running-";
   private static final int JOIN_TRIES = 3;
   /** Marks the files of this process, for all class loaders. Testing their locks would end them. */
-  private static final String PROCESS =
+  static final String PROCESS =
       (String) System.getProperties().computeIfAbsent("muster.process", key -> Bytes.hex(Bytes.random(8)));
 
   private final Path folder;
@@ -48,7 +48,7 @@ public final class Programs {
       Disk.list(folder, RUNNING).forEach(Programs::isAlive);
       path = folder.resolve(RUNNING + nameOf(use) + "-" + PROCESS + "-" + Bytes.hex(Bytes.random(8)));
       try {
-        file = new RandomAccessFile(path.toFile(), "rw");
+        file = Disk.open(path);
         if (Disk.tryLock(file) == null || !Files.exists(path)) { // another process took it for a leftover
           leave();
         }
@@ -62,7 +62,7 @@ public final class Programs {
     try {
       if (file != null) {
         file.close();
-        Files.deleteIfExists(path);
+        Disk.delete(path);
       }
     } catch (IOException e) {
       // The next process removes it.
@@ -105,17 +105,17 @@ public final class Programs {
   }
 
   /** It removes the file of a process that has ended. */
-  private static synchronized boolean isAlive(Path other) {
+  static synchronized boolean isAlive(Path other) {
     if (other.getFileName().toString().contains(PROCESS)) {
       return true;
     }
     try {
-      try (RandomAccessFile tested = new RandomAccessFile(other.toFile(), "rw")) {
+      try (RandomAccessFile tested = Disk.open(other)) {
         if (Disk.tryLock(tested) == null) {
           return true;
         }
       }
-      Files.deleteIfExists(other);
+      Disk.delete(other);
     } catch (IOException e) {
       // Another process is removing it.
     }

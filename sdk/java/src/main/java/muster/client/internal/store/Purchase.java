@@ -98,6 +98,7 @@ public final class Purchase {
   static void replace(Path file, String kind, String json) throws IOException {
     Disk.makeFolder(file.getParent());
     Path draft = Files.createTempFile(file.getParent(), "new-" + kind, ""); // private, and this process's own
+    OtherHome.handOver(draft);
     Disk.replace(file, draft, SpoolFile.encode(kind, json));
   }
 }

@@ -59,8 +59,8 @@ public final class Restorer {
       programs.forgetEndedLoan(state);
       return null;
     });
-    synchronized (Disk.monitor(gate)) {
-      try (RandomAccessFile file = new RandomAccessFile(gate.toFile(), "rw")) {
+    synchronized (Identity.gateMonitor(home)) {
+      try (RandomAccessFile file = Disk.open(gate)) {
         if (Disk.tryLock(file) != null) {
           write();
           pending = null;

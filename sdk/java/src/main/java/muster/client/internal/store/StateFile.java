@@ -61,9 +61,9 @@ final class StateFile implements Closeable {
   }
 
   private void open() throws IOException {
-    first = new RandomAccessFile(firstPath.toFile(), "rw");
+    first = Disk.open(firstPath);
     try {
-      second = new RandomAccessFile(folder.resolve(SECOND).toFile(), "rw");
+      second = Disk.open(folder.resolve(SECOND));
       identity = identity(firstPath);
       secondIdentity = identity(folder.resolve(SECOND));
       Disk.syncFolder(folder);

@@ -56,14 +56,14 @@ public final class Stream {
    * Gives up the grant, and queues the release of its seat, unless other programs still use that [CLI-6], [SOLD-6].
    * With sharedUuid, other directories may have the same seat.
    */
-  public void release(DeviceState state, Programs programs, boolean sharedUuid) {
+  public void release(DeviceState state, Programs programs, boolean sharedUuid, boolean twinHolds) {
     License license = state.license(use);
     if (license.grant.length == 0) {
       return;
     }
     if (state.hasLoan(license.item)) {
-      leaveLoan(state, programs, sharedUuid);
-    } else if (state.holding(license.item).stream().noneMatch(programs::runs)) {
+      leaveLoan(state, programs, sharedUuid, twinHolds);
+    } else if (!twinHolds && state.holding(license.item).stream().noneMatch(programs::runs)) {
       license.freed = false;
       state.loseSeat(license.item);
       queueRelease(state, 0);
@@ -71,7 +71,7 @@ public final class Stream {
   }
 
   /** The use that has borrowed the seat ends all grants. Another use ends only its own. */
-  private void leaveLoan(DeviceState state, Programs programs, boolean sharedUuid) {
+  private void leaveLoan(DeviceState state, Programs programs, boolean sharedUuid, boolean twinHolds) {
     License license = state.license(use);
     long now = state.times.seen / 1000;
     boolean borrower = programs.hasBorrowed(license, now);
@@ -82,7 +82,8 @@ public final class Stream {
     }
     if (borrower && !sharedUuid) {
       queueRelease(state, Request.TERM_WHOLE_SEAT);
-    } else if (sharedUuid || state.holding(license.item).stream().noneMatch(l -> programs.hasBorrowed(l, now))) {
+    } else if (sharedUuid
+        || !twinHolds && state.holding(license.item).stream().noneMatch(l -> programs.hasBorrowed(l, now))) {
       state.queue.add(newCheckIn()); // all uses share the stream, and the server releases that of its last check-in
       queueRelease(state, 0);
     }

@@ -16,6 +16,10 @@
  *   borrower-…       a use that has borrowed a seat
  * java/native-…/     a folder of a native SDK that was taken over to send its usage
  * counted-0123abcd…  an empty file: if the state of this name is blank, its counts of device licenses were lost
+ * away-…             when a run last waited in vain for the server; shared, like the next two lines
+ * key-…, inherited   in a default directory: its license key, and the device of another project, see Projects
+ * seat-1/, bound-…/  there, the same for other machines of a network home, see Parts
+ * claim-…            there, locked by a program with a floating or server seat
  * machine-1/ …       the same for other machines, to which the directory was copied
  * </pre>
  *

@@ -2,6 +2,8 @@ package muster.client.internal.wire;
 
 /** Some fields of a stored grant, without verifying it. They show what other applications of the device hold. */
 public final class GrantSummary {
+  public String project = "";
+  public int chargeWay;
   public long revision;
   public boolean borrowed;
   /** In unix seconds; 0 for bytes that are no grant. */
@@ -11,11 +13,12 @@ public final class GrantSummary {
     try {
       Reader leaf = new Reader(new Reader(signed).bytes16());
       leaf.bytes(1 + 16); // version and device
-      leaf.string8(); // project
+      project = leaf.string8();
       leaf.string8(); // license
       leaf.string8(); // item
       revision = leaf.u32();
-      leaf.bytes(4 + 1); // the item's number and charge way
+      leaf.u32(); // the item's number
+      chargeWay = leaf.u8();
       borrowed = (leaf.u8() & VerifiedGrant.BORROWED) != 0;
       leaf.bytes(4 + 8); // instances and time of issue
       activeUntil = leaf.u64();

@@ -11,6 +11,8 @@ import muster.client.internal.Sentences;
 
 /** The string that an operator gives (docs/internals/PROTOCOL.md, section 3). It holds a password: never log it. */
 public final class LicenseKey {
+  /** What it was read from. */
+  public final String text;
   public final String project;
   public final String organization;
   final String password;
@@ -57,13 +59,18 @@ public final class LicenseKey {
       return hostPort.replaceFirst("(:\\d+)?(/.*)?$", "");
     }
 
+    public boolean isTcp() {
+      return transport.equals("tcp");
+    }
+
     @Override
     public String toString() {
       return transport + "://" + hostPort;
     }
   }
 
-  private LicenseKey(Reader in) {
+  private LicenseKey(String text, Reader in) {
+    this.text = text;
     int flags = in.u8();
     if (flags > 1) {
       throw newer();
@@ -82,7 +89,7 @@ public final class LicenseKey {
       if (Word.isNewer(text)) {
         throw newer();
       }
-      return new LicenseKey(new Reader(Word.bodyIn(text, Word.KEY)));
+      return new LicenseKey(text, new Reader(Word.bodyIn(text, Word.KEY)));
     } catch (Malformed e) {
       if (ActivationCode.find(text) != null) {
         throw new MusterException(Code.BAD_LICENSE_KEY, Sentences.CODE_NEEDS_PORTAL,
@@ -94,6 +101,11 @@ public final class LicenseKey {
 
   private static RuntimeException newer() {
     return Faults.of(Code.NEWER_LICENSE_KEY, "the license key was made by a newer version of muster");
+  }
+
+  /** A short name of the first server, for the names of files. */
+  public String serverName() {
+    return Bytes.hex(addresses.get(0).serverKey).substring(0, 16);
   }
 
   /** The UDP address of the server at an address; null if the key names none. */

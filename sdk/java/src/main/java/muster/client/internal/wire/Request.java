@@ -26,6 +26,8 @@ public final class Request {
   public static final int TERM_WHOLE_SEAT = 16;
   /** It has a label, and checks in again with it at once when an allow list asks for it. */
   public static final int TERM_LABEL = 32;
+  /** The validation value is the name of the process, which the SDK has filled in. */
+  public static final int TERM_PROCESS = 64;
 
   public final int type;
   public byte[] uuid;
@@ -38,6 +40,8 @@ public final class Request {
   public byte[] position = Bytes.NONE;
 
   public Use use;
+  /** Stands in for the validation value, unless it is empty. */
+  public String process = "";
   public long bootClock;
   public long knownProof;
   public long challenge;
@@ -101,7 +105,7 @@ public final class Request {
 
   private void addUse(List<Object> fields) {
     Collections.addAll(fields, use.product, use.version, use.edition, use.deployment, use.modules, use.chargeWay,
-        use.validation, use.instances);
+        process.isEmpty() ? use.validation : process, use.instances);
   }
 
   private void addCheckIn(List<Object> fields, byte[] padding) {

@@ -32,6 +32,16 @@ public final class Use {
     return chargeWay != 0 && !metered(chargeWay) && chargeWay != CHARGE_WAYS.indexOf("domain");
   }
 
+  /** Whether the seats of a charge way end soon after their programs: floating and server seats. */
+  public static boolean shortSeat(int chargeWay) {
+    return chargeWay < CHARGE_WAYS.size() && countsSeats(chargeWay) && !CHARGE_WAYS.get(chargeWay).startsWith("device");
+  }
+
+  /** Whether the name of the process stands in for the validation value [PRJ-5]. */
+  public boolean goesByProcess() {
+    return validation.isEmpty() && !deployment.equals("browser") && !deployment.equals("mobile");
+  }
+
   public static Use decode(byte[] bytes) {
     Reader in = new Reader(bytes);
     Use use = new Use();

@@ -1,0 +1,96 @@
+/**
+ * Shows other machines that a program works on one of the home's floating or server seats [APP-1]. Node has no lock
+ * that ends with its process, so a claim is a file that gets a new time each second.
+ */
+
+import { rmSync } from "node:fs";
+import { lutimes, open, rm } from "node:fs/promises";
+import { basename, join } from "node:path";
+import { setTimeout as pause } from "node:timers/promises";
+import { hex, random } from "./bytes.js";
+import { entriesOf, underLock } from "./folder.js";
+import { keepIfAlive, thisMachine, writeOwner } from "./lock.js";
+import type { ChargeWay } from "./messages.js";
+
+const PREFIX = "claim.";
+const BEAT_MS = 1_000;
+/** A program of another machine counts as ended after so long without a beat. */
+const SILENT_MS = 5_000;
+
+export interface Claim {
+  /** 0 is the seat of the folder itself, and each further one has a part of the folder. */
+  seat: number;
+  chargeWay?: ChargeWay;
+  drop(): void;
+}
+
+const NONE: Claim = { seat: 0, drop: () => undefined };
+const held = new Set<Claim>();
+
+/** Needs no event loop: the program ends. */
+export function dropClaims(): void {
+  for (const claim of held) claim.drop();
+}
+
+async function claimsIn(dir: string) {
+  return (await entriesOf(dir, PREFIX)).map((path) => {
+    const [, seat, chargeWay, machine] = basename(path).split(".");
+    return { path, seat: Number(seat), chargeWay: chargeWay as ChargeWay, here: machine === thisMachine() };
+  });
+}
+
+/**
+ * Joins the seat on which this machine works. Otherwise it takes the first free one, if it has a charge way. After a
+ * failure, the machine shares seat 0.
+ */
+export async function takeClaim(dir: string, chargeWay?: ChargeWay): Promise<Claim> {
+  await Promise.all((await claimsIn(dir)).filter(({ here }) => here).map(({ path }) => keepIfAlive(path)));
+  const found = await claimsIn(dir);
+  if (!found.some(({ here }) => here)) {
+    if (!chargeWay) return NONE;
+    await Promise.allSettled(found.map(({ path }) => removeIfSilent(path)));
+  }
+  return underLock(dir, async () => {
+    const live = await claimsIn(dir);
+    const own = live.find(({ here }) => here);
+    if (own) return show(dir, own.seat, own.chargeWay);
+    let seat = 0;
+    while (live.some((other) => other.seat === seat)) seat++;
+    return chargeWay ? show(dir, seat, chargeWay) : NONE;
+  }).catch(() => NONE);
+}
+
+/** It watches the file, since the clocks of machines differ. */
+async function removeIfSilent(path: string): Promise<void> {
+  const [before, began] = [await lastBeat(path), performance.now()];
+  while (performance.now() - began < SILENT_MS) {
+    await pause(BEAT_MS / 10);
+    if ((await lastBeat(path)) !== before) return;
+  }
+  await rm(path, { force: true });
+}
+
+/** NFS caches the times of a file until it is opened. */
+async function lastBeat(path: string): Promise<number> {
+  const file = await open(path, "r");
+  return (await file.stat().finally(() => file.close())).mtimeMs;
+}
+
+async function show(dir: string, seat: number, chargeWay: ChargeWay): Promise<Claim> {
+  const path = join(dir, `${PREFIX}${seat}.${chargeWay}.${thisMachine()}.${hex(random(8))}`);
+  await writeOwner(path);
+  const again = async () => held.has(claim) && writeOwner(path); // it was taken for ended, or deleted
+  const beat = () => void lutimes(path, new Date(), new Date()).catch(again).catch(() => undefined);
+  const timer = setInterval(beat, BEAT_MS).unref();
+  const drop = () => {
+    clearInterval(timer);
+    try {
+      if (held.delete(claim)) rmSync(path, { force: true });
+    } catch {
+      // The next program removes it.
+    }
+  };
+  const claim: Claim = { seat, chargeWay, drop };
+  held.add(claim);
+  return claim;
+}
