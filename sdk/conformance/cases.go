@@ -116,6 +116,21 @@ var cases = []namedCase{
 	{"users: an idle seat, and a waiter under an allow list", sixth(idleSeat)},
 	{"users: a device license", sixth(userWithoutServer)},
 	{"users: an activation code", sixth(fifth(userWithCode))},
+	{"defaults: a home that moves keeps its seat", seventh(movedHome)},
+	{"defaults: simultaneous programs that are one device", seventh(oneDeviceAtOnce)},
+	{"defaults: the directories of earlier releases", seventh(releasedDirectories)},
+	{"defaults: two keys at once", seventh(twoKeys)},
+	{"defaults: a new address and password", seventh(newAddress)},
+	{"defaults: floating seats in a network home", seventh(networkHome)},
+	{"defaults: bound seats in a network home", seventh(boundHome)},
+	{"defaults: the key of another project", seventh(newTeamKey)},
+	{"defaults: two servers with the same project id", seventh(twoServers)},
+	{"defaults: another version or fewer modules, offline", seventh(coveringGrant)},
+	{"defaults: a full home", seventh(fullHome)},
+	{"defaults: root in a user's home", seventh(rootInHome)},
+	{"defaults: a project that allows a process name", seventh(processName)},
+	{missingCase, seventh(missingServer)},
+	{slowCase, seventh(slowLine)},
 	{awayCase, third(waitForServer)},
 	{suspendCase, fourth(suspend)},
 }
@@ -123,6 +138,8 @@ var cases = []namedCase{
 // These cases wait in real time, so they run beside the others.
 const (
 	awayCase    = "changes: a wait for a server that is away"
+	missingCase = "defaults: a missing server delays one run"
+	slowCase    = "defaults: a slow line"
 	suspendCase = "started: a suspend, and the queue for the lost seat"
 )
 

@@ -78,6 +78,9 @@
 // A driver of "version": 6 also names users. For other drivers, the cases of users.go are absent. Its "open" and
 // "launch" may have "user". A wrong name fails with BAD_OPTION.
 //
+// A driver of "version": 7 takes an empty "directory" in "launch" for the SDK's default one, which is below
+// $XDG_STATE_HOME. For other drivers, the cases whose names begin with "defaults" are absent.
+//
 // Each case is one life of a device, against a server that was started for it. Lives (lives.go) are random ones,
 // each made from its seed: a bad network, processes that are killed, and at the end a count that has to be exact.
 package main

@@ -26,6 +26,7 @@ func main() {
 	flag.UintVar(&s.sample, "sample", 1, "run only every `n`th case, other ones for each seed and SDK")
 	table := flag.String("table", "", "write the result as a table into this Markdown `file`")
 	flag.BoolVar(&s.measure, "measure", false, "measure what the SDK costs its host, instead of testing it")
+	flag.BoolVar(&s.offline, "offline", false, "measure short programs without a server, instead of testing")
 	flag.StringVar(&s.directory, "directory", "", "`directory` for the clients that are measured; the default is in memory")
 	flag.Parse()
 	if err := run(&s, *line, *only, *table); err != nil {
@@ -51,6 +52,9 @@ func run(s *suite, line, only, table string) error {
 	}
 	if !strings.Contains("lives", s.only) && !slices.ContainsFunc(cases, func(one namedCase) bool { return strings.Contains(one.name, s.only) }) {
 		return fmt.Errorf("no case has %q in its name", s.only)
+	}
+	if s.offline {
+		return measureOffline(lines)
 	}
 	if s.measure {
 		return s.measureAll(lines)
@@ -79,6 +83,7 @@ type suite struct {
 	columns []column
 
 	measure   bool
+	offline   bool
 	directory string
 }
 
@@ -136,7 +141,7 @@ func (s *suite) casesOf(column int) (chosen []namedCase) {
 func startBeside(of sdk, chosen []namedCase) map[string]chan error {
 	results := map[string]chan error{}
 	for _, one := range chosen {
-		if one.name == awayCase || one.name == suspendCase {
+		if slices.Contains([]string{awayCase, missingCase, slowCase, suspendCase}, one.name) {
 			ended := make(chan error, 1)
 			results[one.name] = ended
 			go func() { ended <- runCase(of, one.run) }()
@@ -163,6 +168,9 @@ func (s *suite) test(line string, chosen []namedCase, out io.Writer) (column, er
 		}
 		result, missing := good, cannot{}
 		switch {
+		case errors.Is(err, cannot{errNoHome}): // one note for all such cases
+			result = absent
+			c.notes = slices.Compact(append(c.notes, fmt.Sprintf("%s, defaults: %v", c.sdk.name, err)))
 		case errors.As(err, &missing):
 			result = absent
 			c.notes = append(c.notes, fmt.Sprintf("%s, %s: %v", c.sdk.name, one.name, err))

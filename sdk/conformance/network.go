@@ -20,6 +20,8 @@ type network struct {
 	deaf     bool    // no answer gets through
 	connects map[net.Conn]bool
 
+	nextLag, laterLag time.Duration // of answers
+
 	listeners []net.Listener
 	addresses []license.Address
 }
@@ -77,6 +79,21 @@ func (n *network) loseAnswers() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.deaf = true
+}
+
+// setLag delays the next answer, and all later ones.
+func (n *network) setLag(next, later time.Duration) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.nextLag, n.laterLag = next, later
+}
+
+func (n *network) takeLag() time.Duration {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	lag := n.nextLag
+	n.nextLag = n.laterLag
+	return lag
 }
 
 func (n *network) serve(l net.Listener, to string) {
@@ -170,6 +187,7 @@ func (n *network) answers(device, server net.Conn, deaf chan struct{}) {
 		if err != nil {
 			return
 		}
+		time.Sleep(n.takeLag())
 		if _, err := device.Write(buffer[:count]); err != nil {
 			return
 		}

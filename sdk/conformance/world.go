@@ -20,6 +20,7 @@ type world struct {
 	server  *testserver.Server
 	network *network
 	home    string // directories of devices are below it
+	bought  int    // licenses, see buy
 
 	mu      sync.Mutex
 	drivers []*driver

@@ -1,0 +1,7 @@
+//go:build !linux
+
+package main
+
+import "errors"
+
+func measureOffline([]string) error { return errors.New("measuring needs Linux") }
