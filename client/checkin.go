@@ -117,7 +117,7 @@ func (u *Use) message() *protocol.CheckIn {
 	return in
 }
 
-// processName stands in for a missing Validation; "" if none does. It is not stored, so a renamed program keeps its grant.
+// processName replaces a missing Validation, or is "". It is not stored, so a renamed program keeps its grant.
 func (u *Use) processName() string {
 	name := machine.ProcessName()
 	if u.Validation != "" || u.Deployment == "browser" || u.Deployment == "mobile" || len(name) > protocol.MaxString {

@@ -34,7 +34,7 @@ type projectPage struct {
 	Limited    bool // a validation field is set
 }
 
-// ProcessNote stands below the list of process names.
+// ProcessNote is the hint below the list of process names.
 func (projectPage) ProcessNote() string { return admin.ProcessNamesNote }
 
 // orderedItem is an item at its place.

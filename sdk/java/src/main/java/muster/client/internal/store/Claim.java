@@ -83,7 +83,7 @@ public final class Claim {
     String owner = Programs.PROCESS + "-" + Bytes.hex(Bytes.random(8));
     path = directory.resolve(PREFIX + seat + "-" + chargeWay + "-" + machine + "-" + owner);
     file = Disk.open(path);
-    Disk.tryLock(file); // nobody else tests it while the gate is held
+    Disk.tryLock(file); // it succeeds, since others test it only under the gate
     return this;
   }
 

@@ -37,7 +37,7 @@ public final class Use {
     return chargeWay < CHARGE_WAYS.size() && countsSeats(chargeWay) && !CHARGE_WAYS.get(chargeWay).startsWith("device");
   }
 
-  /** Whether the name of the process stands in for the validation value [PRJ-5]. */
+  /** Whether the name of the process replaces the validation value [PRJ-5]. */
   public boolean goesByProcess() {
     return validation.isEmpty() && !deployment.equals("browser") && !deployment.equals("mobile");
   }
