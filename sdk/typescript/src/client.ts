@@ -101,7 +101,8 @@ function holderOf(options: Options, platform: Platform, state: State): Holder {
   });
   if (isDeviceLicense(licenseKey)) return new Standalone(setup(), parseDeviceLicense(licenseKey));
   const listen = () => clock.listen();
-  const key = { ...parseLicenseKey(licenseKey), addresses: parseLicenseKey(options.addressesOf ?? licenseKey).addresses };
+  const { addresses } = parseLicenseKey(options.addressesOf ?? licenseKey);
+  const key = { ...parseLicenseKey(licenseKey), addresses };
   const link = new Link({ licenseKey: key, uuid: state.uuid, listen, fetch, watchConnect: platform.watchConnect });
   return new Device(setup(), link, labelOf(options, state), options.hosted);
 }

@@ -442,7 +442,8 @@ export class Device extends Holder {
     if (!isDiskFull(failure) || !known || credits?.length || wish.borrowUntil) throw failure;
     const store = new MemoryStore(uuid);
     const state = Object.assign(store.state, { user });
-    const spare = (this.#spare ??= new Device({ ...this.#setup, store, state, board: undefined }, this.link, this.label));
+    this.#spare ??= new Device({ ...this.#setup, store, state, board: undefined }, this.link, this.label);
+    const spare = this.#spare;
     const grant = await spare.checkIn(wish).finally(() => (this.spot = spare.spot));
     this.#unstored = spare.license;
     await this.adopt(this.state);
