@@ -14,9 +14,10 @@ import (
 
 // timer ends a context if no answer comes within a limit. It is idle until [Try], and stops for good at [Answered].
 type timer struct {
-	outer  *timer
-	limit  time.Duration
-	expire func()
+	outer    *timer
+	limit    time.Duration
+	expire   func()
+	deadline time.Time // of the context; zero without one
 
 	mu        sync.Mutex
 	running   *time.Timer
@@ -31,6 +32,7 @@ type timerKey struct{}
 func withTimer(ctx context.Context, limit time.Duration) (context.Context, *timer, context.CancelFunc) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	t := &timer{limit: limit, expire: func() { cancel(context.DeadlineExceeded) }}
+	t.deadline, _ = ctx.Deadline()
 	t.outer, _ = ctx.Value(timerKey{}).(*timer)
 	return context.WithValue(ctx, timerKey{}, t), t, func() {
 		t.mu.Lock()
@@ -51,9 +53,12 @@ func eachWaiting(ctx context.Context, visit func(*timer)) {
 	}
 }
 
+// restart leaves a limit that reaches the deadline to the context, so that callers see their own context ended.
 func (t *timer) restart() {
 	t.stop()
-	t.end, t.running = time.Now().Add(t.limit), time.AfterFunc(t.limit, t.expire)
+	if t.end = time.Now().Add(t.limit); t.deadline.IsZero() || t.end.Before(t.deadline) {
+		t.running = time.AfterFunc(t.limit, t.expire)
+	}
 }
 
 func (t *timer) stop() {
