@@ -20,7 +20,7 @@ func (c *Core) offerMark() offerMark { return offerMark{c.shares.moved, c.catalo
 // its held seat on the item, nil if it has none.
 func (c *Core) mayPass(p *catalog.Project, item *catalog.Item, d *Decision, own *seat) bool {
 	q := c.queues.of(item.Ordinal)
-	if q == nil {
+	if q == nil || q.empty() {
 		return true
 	}
 	needed := seatsAsked(item, d.Request.CheckIn.Instances)

@@ -63,6 +63,9 @@ type queue struct {
 	ending map[[16]byte]uint32 // number of idle seats that will not be renewed, by holder
 }
 
+// empty is true from the leaving of the last waiter until the next sweep.
+func (q *queue) empty() bool { return len(q.waiters) == 0 && q.missing == 0 }
+
 // position is where a waiter stands, or would stand, from 0.
 func (q *queue) position(w *waiter) int {
 	i, _ := slices.BinarySearchFunc(q.waiters, w.turn, func(w *waiter, turn uint64) int { return cmp.Compare(w.turn, turn) })
@@ -178,7 +181,7 @@ func (s *queues) sweep(gaveUp func(item uint32, n, seconds uint64)) {
 			gaveUp(q.item, n, seconds)
 		}
 	}
-	s.list = slices.DeleteFunc(s.list, func(q *queue) bool { return len(q.waiters) == 0 && q.missing == 0 })
+	s.list = slices.DeleteFunc(s.list, (*queue).empty)
 }
 
 func (s *queues) dropExpired(q *queue) (n, seconds uint64) {
