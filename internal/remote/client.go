@@ -69,12 +69,20 @@ var plainHTTP = &http.Client{
 }
 
 // Local is a client of a server that the caller has started, with the token in a file of its data directory.
+// It has its own connections, so a request never takes one that a former server at that address has closed.
 func Local(program, base, tokenFile string) (*Client, error) {
 	token, err := os.ReadFile(tokenFile)
 	if err != nil {
 		return nil, err
 	}
-	return (&Program{Name: program}).At(base, strings.TrimSpace(string(token)), "")
+	c, err := (&Program{Name: program}).At(base, strings.TrimSpace(string(token)), "")
+	if err != nil {
+		return nil, err
+	}
+	own := *c.http
+	own.Transport = http.DefaultTransport.(*http.Transport).Clone()
+	c.http = &own
+	return c, nil
 }
 
 // Path is a path below /api/v1. The parts are escaped.
