@@ -323,6 +323,9 @@ func (a *projectAPI) editProject(r *http.Request, in ProjectChange) (Project, er
 	if before.Password != after.Password {
 		view[0].Warnings = append(view[0].Warnings, keysChanged("the license key of "+after.ID))
 	}
+	if names := after.Validation.Processes; len(names) > 0 && !slices.Equal(names, before.Validation.Processes) {
+		view[0].Warnings = append(view[0].Warnings, ProcessNamesNote)
+	}
 	if in.Allow != nil {
 		view[0].Warnings = append(view[0].Warnings, a.allowWarnings(r.Context(), after)...)
 	}

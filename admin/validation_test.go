@@ -2,6 +2,7 @@ package admin
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -29,6 +30,9 @@ func TestProjectValidation(t *testing.T) { // [PRJ-5]
 	b.call(localToken, "PATCH", project, jsonBody(`{"name": "n"}`), ok, &named)
 	if diff := cmp.Diff(set, named.Validation); diff != "" {
 		t.Errorf("left out, so unchanged: %s", diff)
+	}
+	if !slices.Contains(p.Warnings, ProcessNamesNote) || len(named.Warnings) > 0 {
+		t.Errorf("warnings %q, then %q; want the note on process names only when they change", p.Warnings, named.Warnings)
 	}
 	var replaced Project
 	b.call(localToken, "PATCH", project, jsonBody(`{"validation": {"processes": ["reader"]}}`), ok, &replaced)

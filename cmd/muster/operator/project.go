@@ -359,9 +359,6 @@ func (f *validationFlags) change(s *session, id string) (*admin.Validation, erro
 		}
 	}
 	s.severalOf("application", "process")
-	if len(listOf(f.processes)) > 0 {
-		s.notices([]string{admin.ProcessNamesNote})
-	}
 	return &v, nil
 }
 
