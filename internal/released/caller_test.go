@@ -84,6 +84,12 @@ func scanServer(t *testing.T, p programs, terms ...license.Field) *server {
 		{Name: "Quota", Value: "5000"}, {Name: "Start", Value: "2026-01-01"}, {Name: "Expiry", Value: testclock.FarDay},
 		{Name: "Modules", Value: "QR"},
 	}, terms...)
+	return itemServer(t, p, item)
+}
+
+// itemServer starts a server with a license of one item.
+func itemServer(t *testing.T, p programs, item []license.Field) *server {
+	t.Helper()
 	started, err := bench.StartServer(t.Context(), bench.ServerOptions{
 		Binary: p.path("muster"), Dir: t.TempDir(), CPU: -1, Stderr: os.Stderr, Items: [][]license.Field{item},
 	})
