@@ -11,6 +11,8 @@ import (
 	"strings"
 
 	"golang.org/x/sys/unix"
+
+	"muster/internal/sdkspec/sentences"
 )
 
 // InHome is the disk for a path in a user's home. For root in another user's home, as under sudo, each new file belongs
@@ -31,7 +33,7 @@ func InHome(path string) Disk {
 // otherHome works relative to open directories, since the user can replace any part of a path at any time.
 type otherHome struct{ OS }
 
-var errLink = errors.New("root does not follow another user's link: remove it, or run the program as that user")
+var errLink = errors.New(sentences.OthersLink + ": " + sentences.OthersLinkRemedy)
 
 // inParent calls f with the open directory of a path and the path's last name.
 func inParent(op, path string, f func(dir int, name string) error) error {

@@ -57,7 +57,7 @@ var arrows = map[string][]string{
 	"internal/errno":               {},
 	"internal/fips":                {},
 	"internal/systemd":             {},
-	"internal/files":               {},
+	"internal/files":               {"internal/sdkspec/sentences"},
 	"internal/patience":            {"internal/files", "internal/sdkspec/timing", "license"},
 	"internal/owner":               {"internal/files"},
 	"internal/problems":            {},

@@ -12,7 +12,7 @@ import (
 // A core that does not use a name has a value of its own.
 func TestEachCoreUsesEachName(t *testing.T) {
 	goCode, java := sources(t, "../../client", ".go"), sources(t, "../../sdk/java/src/main", ".java")
-	goCode += sources(t, "../../sdk/native", ".go") + sources(t, "../patience", ".go")
+	goCode += sources(t, "../../sdk/native", ".go") + sources(t, "../patience", ".go") + sources(t, "../files", ".go")
 	typeScript := sources(t, tsFolder, ".ts")
 	for pkg, class := range packages {
 		for _, e := range entries(t, pkg) {

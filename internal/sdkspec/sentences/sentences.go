@@ -27,6 +27,9 @@ const (
 	NameNotTested = "Not tested: only some process names, application ids or domains are served. Give yours as the validation value."
 	// OwnDirectory is the remedy for files that belong to another user. It has the directory.
 	OwnDirectory = "if the program ran as root before, run: sudo chown -R $USER '%s'"
+	// OthersLink is the error of root in a user's home.
+	OthersLink       = "root does not follow another user's link"
+	OthersLinkRemedy = "remove it, or run the program as that user"
 
 	// NoGrant is the reason before the first check-in, and after a release.
 	NoGrant       = "nothing was granted yet"

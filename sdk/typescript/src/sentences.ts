@@ -26,6 +26,9 @@ export const NAME_NOT_TESTED = "Not tested: only some process names, application
 /** This is the remedy for files that belong to another user. It has the directory. */
 export const OWN_DIRECTORY = (a: string | number): string =>
   `if the program ran as root before, run: sudo chown -R $USER '${a}'`;
+/** This is the error of root in a user's home. */
+export const OTHERS_LINK = "root does not follow another user's link";
+export const OTHERS_LINK_REMEDY = "remove it, or run the program as that user";
 /** This is the reason before the first check-in, and after a release. */
 export const NO_GRANT = "nothing was granted yet";
 export const NO_GRANT_REMEDY = "check in first";

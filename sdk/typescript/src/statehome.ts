@@ -8,6 +8,7 @@ import { closeSync, existsSync, fstatSync, lchownSync, lstatSync, mkdirSync, ope
 import { homedir } from "node:os";
 import { basename, dirname, isAbsolute, join, sep } from "node:path";
 import { MusterError } from "./errors.js";
+import { OTHERS_LINK, OTHERS_LINK_REMEDY } from "./sentences.js";
 
 /** The folder that has the default folders. */
 export const defaultParent = (): string => join(stateHome(), "muster");
@@ -41,8 +42,7 @@ export function checkLinks(whole: string): void {
     if (!link?.isSymbolicLink()) continue;
     const target = statSync(path, { throwIfNoEntry: false });
     if (link.uid === 0 || (target?.isDirectory() && target.uid === link.uid)) continue;
-    const remedy = "remove it, or run the program as that user";
-    throw new MusterError("not-kept", `${path} is another user's link, which root does not follow`, remedy);
+    throw new MusterError("not-kept", `${path}: ${OTHERS_LINK}`, OTHERS_LINK_REMEDY);
   }
 }
 

@@ -35,6 +35,11 @@ public final class Sentences {
   /** This is the remedy for files that belong to another user. It has the directory. */
   public static final String OWN_DIRECTORY =
       "if the program ran as root before, run: sudo chown -R $USER '%s'";
+  /** This is the error of root in a user's home. */
+  public static final String OTHERS_LINK =
+      "root does not follow another user's link";
+  public static final String OTHERS_LINK_REMEDY =
+      "remove it, or run the program as that user";
   /** This is the reason before the first check-in, and after a release. */
   public static final String NO_GRANT =
       "nothing was granted yet";

@@ -13,6 +13,7 @@ import java.nio.file.attribute.PosixFileAttributes;
 import java.nio.file.attribute.UserPrincipal;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArraySet;
+import muster.client.internal.Sentences;
 
 /**
  * Root in another user's home, as under sudo [APP-6]. Each new file belongs to the owner of its folder, and that user's
@@ -58,8 +59,7 @@ public final class OtherHome {
       }
       UserPrincipal user = Files.getOwner(path, NOFOLLOW_LINKS);
       if (!isRoot(user) && !(Files.isDirectory(path) && user.equals(Files.getOwner(path)))) {
-        throw new FileSystemException(path.toString(), null,
-            "root does not follow another user's link: remove it, or run the program as that user");
+        throw new FileSystemException(path.toString(), null, Sentences.OTHERS_LINK + ": " + Sentences.OTHERS_LINK_REMEDY);
       }
     }
   }
