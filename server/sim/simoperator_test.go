@@ -98,7 +98,24 @@ func (s *simulation) letIn(c *engine.Core) error {
 	for _, f := range s.terms {
 		f["Quota"] = "100000"
 	}
-	return errors.Join(s.unblockAll(c), s.importTerms(c))
+	return errors.Join(s.unblockAll(c), s.importTerms(c), s.openProjects(c))
+}
+
+// openProjects gives each project all items, without caps and reserves.
+func (s *simulation) openProjects(c *engine.Core) error {
+	names := sortedKeys(s.naive.items)
+	for _, project := range sortedKeys(s.naive.projects) {
+		edit := itemsEdit(c, names, false)
+		edit.Shares = []catalog.Share{}
+		if _, err := c.EditProject(project, edit); err != nil {
+			return err
+		}
+		s.record(func(m *naive) {
+			m.setItems(project, names, false)
+			m.setShares(project, nil)
+		})
+	}
+	return nil
 }
 
 func (s *simulation) unblockAll(c *engine.Core) error {
