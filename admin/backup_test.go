@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"context"
 	"errors"
 	"io"
 	"os"
@@ -193,5 +194,28 @@ func TestBackupsUnderAWrongClock(t *testing.T) {
 	}
 	if list := b.backUpAfter(0); !list.Last.Equal(b.Time) || len(list.Files) != 4 || list.Files[3] != good[1] {
 		t.Errorf("after the correction: %+v", list)
+	}
+}
+
+// interruptedRead runs a function in the middle of the next reading of the state.
+type interruptedRead struct {
+	backups.Server
+	by func()
+}
+
+func (s *interruptedRead) State(ctx context.Context) (backups.State, error) {
+	if by := s.by; by != nil {
+		s.by = nil
+		by()
+	}
+	return s.Server.State(ctx)
+}
+
+func TestBackupOnRequestWhileTheScheduleIsChecked(t *testing.T) { // [OPS-5]
+	b := newBed(t)
+	keeper := b.admin.backups.keeper
+	keeper.Server = &interruptedRead{keeper.Server, func() { b.call(localToken, "POST", "/api/v1/backups", noBody, 201, nil) }}
+	if list := b.backUpAfter(time.Minute); len(list.Files) != 1 {
+		t.Errorf("the folder has %+v", list.Files)
 	}
 }

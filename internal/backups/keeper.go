@@ -152,14 +152,14 @@ func (k *Keeper) NoteDownload(ctx context.Context, began time.Time) {
 
 // BackUpIfDue writes the scheduled backup.
 func (k *Keeper) BackUpIfDue(ctx context.Context) {
-	if !k.Server.Leads() || !k.writing.TryLock() {
+	if !k.Server.Leads() {
+		return
+	}
+	k.started.Do(k.prepareFolder)
+	if !k.isDue(ctx) || !k.writing.TryLock() { // in this order, since the lock refuses backups on request
 		return
 	}
 	defer k.writing.Unlock()
-	k.started.Do(k.prepareFolder)
-	if !k.isDue(ctx) {
-		return
-	}
 	if _, err := k.write(ctx, "schedule", true); err != nil && ctx.Err() == nil {
 		k.noteFailure(ctx, err)
 	}
@@ -173,6 +173,8 @@ func (k *Keeper) isDue(ctx context.Context) bool {
 
 // prepareFolder removes the incomplete backups from before the start. It marks a folder that an older release has used.
 func (k *Keeper) prepareFolder() {
+	k.writing.Lock()
+	defer k.writing.Unlock()
 	k.Folder.RemovePartial()
 	_ = k.Folder.Remember() // the next backup reports a folder that can't be used
 }
