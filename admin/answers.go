@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"slices"
 
+	"muster/engine"
 	"muster/engine/catalog"
 	"muster/internal/outbound"
 	"muster/internal/web"
@@ -46,6 +47,9 @@ func problemOf(err error) (p *web.Problem, ok bool) {
 		return web.Refuse(http.StatusConflict, "conflict", "%s", err), true
 	case errors.Is(err, ErrUnavailable):
 		return web.Refuse(http.StatusServiceUnavailable, "not-ready", "the server is starting or stopping; try again in a moment"), true
+	case errors.Is(err, engine.ErrInDoubt): // not 503, which clients repeat without looking
+		return web.Refuse(http.StatusInternalServerError, "internal", "the disk failed or the cluster changed its leader "+
+			"while this request was stored; look whether it took effect, and send it again if not"), true
 	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
 		return web.Refuse(http.StatusServiceUnavailable, "canceled", "the request ended before it was decided; look whether it took effect, and send it again if not"), true
 	}

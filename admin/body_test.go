@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"muster/admin/access"
+	"muster/engine"
+	"muster/internal/web"
 )
 
 // Each bad request has its own kind of problem, and changes nothing.
@@ -60,6 +62,17 @@ func TestInternalErrorIsHidden(t *testing.T) {
 	p := b.refused(localToken, "PUT", "/api/v1/server/addresses", jsonBody(`{"addresses": []}`), 500, "internal")
 	if strings.Contains(p.Detail, "sda1") || !strings.Contains(b.log.String(), "sda1") {
 		t.Errorf("shown %q, logged %q", p.Detail, b.log)
+	}
+}
+
+// A failed disk, or the end of a leader, may have stored the change all the same.
+func TestChangeInDoubtSaysSo(t *testing.T) {
+	b := newBed(t)
+	b.Fail = fmt.Errorf("disk sda1: %w", engine.ErrInDoubt)
+	var p web.Problem
+	b.call(localToken, "PUT", "/api/v1/server/addresses", jsonBody(`{"addresses": []}`), 500, &p)
+	if !strings.Contains(p.Detail, "look whether it took effect") || strings.Contains(p.Detail, "sda1") {
+		t.Errorf("shown %q", p.Detail)
 	}
 }
 
