@@ -177,7 +177,7 @@ func led(ctx context.Context, f func() error) error {
 // lacksLeader says whether the API, or "muster cluster join", was refused for want of a leader.
 func lacksLeader(err error) bool {
 	if problem, ok := errors.AsType[*web.Problem](err); ok {
-		return problem.Kind() == "no-leader"
+		return problem.Kind() == "no-leader" || problem.Kind() == "not-ready" // the second from a leader that loses its place
 	}
 	return strings.Contains(err.Error(), "no leader")
 }

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"strings"
+	"regexp"
 	"time"
 
 	"muster/internal/testing/proof"
@@ -35,12 +35,15 @@ func (a api) call(ctx context.Context, method, path string, in, out any) error {
 	return a.send(ctx, method, path, "application/json", body, out)
 }
 
-// led makes a call again while there is no leader, as after a moment in which a busy machine did not run it.
+// leaderChanges matches what a request gets from a cluster without a leader, or from a leader that loses its place.
+var leaderChanges = regexp.MustCompile("no-leader|starting or stopping|changed its leader")
+
+// led makes a call again while the leader changes, as after a moment in which a busy machine did not run it.
 func (a api) led(ctx context.Context, method, path string, in, out any) error {
 	var err error
 	proof.Eventually(ctx, func() bool {
 		err = a.call(ctx, method, path, in, out)
-		return err == nil || !strings.Contains(err.Error(), "no-leader")
+		return err == nil || !leaderChanges.MatchString(err.Error())
 	})
 	return err
 }

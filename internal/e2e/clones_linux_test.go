@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -28,7 +29,7 @@ func (s *networkStory) clone(node, network int) *bench.Server {
 	hosts := hostsOf(s.networks[network:])
 	s.do(errors.Join(os.Remove(hosts), os.WriteFile(hosts, []byte(own), 0o644)))
 	o, place := s.options, placesOf(s.networks)[network]
-	o.Under, o.Host = place.Under, place.Host
+	o.Under, o.Host = slices.Concat(o.Under, place.Under), place.Host
 	s.do(clone.Restart(o))
 	s.Cleanup(clone.Kill)
 	return clone

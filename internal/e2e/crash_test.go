@@ -92,7 +92,10 @@ func builtWith(t *testing.T, tag string) string {
 }
 
 func crashServer(t *testing.T, dir string) bench.ServerOptions {
-	return bench.ServerOptions{Binary: built(t), Dir: dir, CPU: -1, Stderr: os.Stderr, Items: bench.SeatsAndScans(crashDevices)}
+	return bench.ServerOptions{
+		Binary: built(t), Under: proof.HighPriority(), Dir: dir, CPU: -1, Stderr: os.Stderr,
+		Items: bench.SeatsAndScans(crashDevices),
+	}
 }
 
 // startCrashCluster starts a cluster, and a fleet whose devices have all checked in. Both end

@@ -66,7 +66,8 @@ func TestNoSeatsBeyondRecovery(t *testing.T) {
 		t.Run(contact, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 			defer cancel()
-			s := &clusterStory{T: t, ctx: ctx, options: bench.ServerOptions{Binary: built(t), Dir: t.TempDir(), CPU: -1, Items: bench.SeatsAndScans(seatsQuota)}}
+			s := &clusterStory{T: t, ctx: ctx, options: crashServer(t, t.TempDir())}
+			s.options.Items, s.options.Stderr = bench.SeatsAndScans(seatsQuota), nil
 			c, err := bench.StartCluster(ctx, s.options, 3)
 			s.do(err)
 			t.Cleanup(c.Kill)

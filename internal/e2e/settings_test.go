@@ -77,9 +77,11 @@ func TestBackupsOfACluster(t *testing.T) { // [OPS-5]
 			node.led(t.Context(), http.MethodGet, "backups", nil, &list),
 			node.call(t.Context(), http.MethodGet, "server", nil, &shown),
 		)
-		if err != nil || !slices.Contains(list.Files, file) ||
-			!shown.Backup.Last.Equal(file.Time) || shown.Backup.Keep != 3+i {
-			t.Fatalf("node %d: %+v, %+v, %+v, %v", i, file, list, shown.Backup, err)
+		if err != nil {
+			t.Fatalf("node %d: %v", i, err)
+		}
+		if !slices.Contains(list.Files, file) || !shown.Backup.Last.Equal(file.Time) || shown.Backup.Keep != 3+i {
+			t.Fatalf("node %d: %+v, %+v, %+v", i, file, list, shown.Backup)
 		}
 	}
 }

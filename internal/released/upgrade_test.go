@@ -26,7 +26,10 @@ func upgradeLoad() bench.Load {
 }
 
 func upgradeServer(t *testing.T, p programs) bench.ServerOptions {
-	return bench.ServerOptions{Binary: p.path("muster"), Dir: t.TempDir(), CPU: -1, Stderr: os.Stderr, Items: bench.SeatsAndScans(upgradeDevices)}
+	return bench.ServerOptions{
+		Binary: p.path("muster"), Under: proof.HighPriority(), Dir: t.TempDir(), CPU: -1, Stderr: os.Stderr,
+		Items: bench.SeatsAndScans(upgradeDevices),
+	}
 }
 
 // TestUpgradeOfServer upgrades a server of each release under the same command line. Its devices are served on, each

@@ -32,3 +32,12 @@ func BuildEnv() []string {
 	}
 	return append(os.Environ(), "CGO_ENABLED=0")
 }
+
+// HighPriority is a command that runs a server ahead of the compilers and other tests. A leader that waits half a second
+// for a processor loses its place, which no test of a cluster expects. Only root may raise a priority; others get nil.
+func HighPriority() []string {
+	if os.Geteuid() != 0 {
+		return nil
+	}
+	return []string{"nice", "-n", "-10"}
+}
