@@ -165,7 +165,7 @@ var ownRemedies = strings.NewReplacer(
 	": check in first", "", ": connect, and send it", "", ": connect, and send them", "",
 	"; copy it again as a whole", "", "; try again later", "", "; check in later", "",
 	": have the operator set it right", "", ": connect to them, or give this process a directory of its own", "",
-	"spool: ", "",
+	"; copy the license key or the device license again as a whole", "", "spool: ", "",
 )
 
 // withoutRemedy keeps a fault from saying its remedy twice.

@@ -13,9 +13,11 @@ import (
 // TestRemedyIsSaidOnce: errors of the Go SDK end with a remedy, and a fault has its own.
 func TestRemedyIsSaidOnce(t *testing.T) {
 	_, badKey := license.ParseLicenseKey("muster1abc")
+	_, noKey := license.ParseLicenseKey("abc")
 	for err, twice := range map[error]string{
 		client.ErrNoGrant: "check in", client.ErrCredit: "connect", spool.ErrFull: "connect", spool.ErrTaken: "give",
 		client.ErrServerBusy: "later", client.ErrCrowded: "later", client.ErrServerClock: "operator", badKey: "copy",
+		noKey: "copy",
 	} {
 		if text := Explain(fmt.Errorf("spool: %w", err)).Error(); strings.Count(text, twice) != 1 {
 			t.Errorf("%q, want %q once", text, twice)
