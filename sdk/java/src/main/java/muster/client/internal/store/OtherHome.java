@@ -59,7 +59,8 @@ public final class OtherHome {
       }
       UserPrincipal user = Files.getOwner(path, NOFOLLOW_LINKS);
       if (!isRoot(user) && !(Files.isDirectory(path) && user.equals(Files.getOwner(path)))) {
-        throw new FileSystemException(path.toString(), null, Sentences.OTHERS_LINK + ": " + Sentences.OTHERS_LINK_REMEDY);
+        String reason = Sentences.OTHERS_LINK + ": " + Sentences.OTHERS_LINK_REMEDY;
+        throw new FileSystemException(path.toString(), null, reason);
       }
     }
   }
