@@ -18,6 +18,7 @@ type Error struct {
 
 	servedAt string // of code 100: where another node serves devices, host:port
 	product  string // of code 106: what was asked for
+	use      *Use   // of a check-in
 	narrowed text   // in the place of the code's text, where the client knows more
 	queued   queued // of code 120, for a check-in that waits
 	reason   protocol.Reason
@@ -27,12 +28,15 @@ type Error struct {
 // Unwrap returns why the client itself has refused a grant; nil for the refusal of a server.
 func (e *Error) Unwrap() error { return e.cause }
 
+// Use is what the refused check-in has asked for; nil for other refusals. It is only for muster itself.
+func (e *Error) Use() *Use { return e.use }
+
 // refusalOf is what a server answered to a check-in, or without use to another change.
 func refusalOf(a *protocol.Answer, use *Use) *Error {
 	if a.Code == protocol.ProductMismatch && use != nil {
-		return &Error{Code: a.Code, product: use.Product} // the item belongs to another product
+		return &Error{Code: a.Code, product: use.Product, use: use} // the item belongs to another product
 	}
-	return &Error{Code: a.Code, Item: string(a.ItemName), queued: queuedOf(a), reason: a.Reason}
+	return &Error{Code: a.Code, Item: string(a.ItemName), queued: queuedOf(a), reason: a.Reason, use: use}
 }
 
 // narrow picks the text that fits a code with several causes, by the use and the last grant; both may be nil.

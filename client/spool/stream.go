@@ -186,7 +186,7 @@ func (s *stream) standing() standing {
 // error is returned apart. goOn sends the rest of the queue.
 func (s *stream) settle(before standing, err error, goOn func() error) (refusals []error, last error) {
 	for now := s.standing(); refused(err) && now.waiting > 0 && now != before; now = s.standing() {
-		refusals, before = append(refusals, err), now
+		refusals, before = s.appendOwn(refusals, err), now
 		err = goOn()
 	}
 	return refusals, err
@@ -197,9 +197,19 @@ func (s *stream) settle(before standing, err error, goOn func() error) (refusals
 func (s *stream) settleAll(ctx context.Context, before standing, first error) (refusals []error, err error) {
 	refusals, err = s.settle(before, first, func() error { return s.client.Flush(ctx) })
 	if refused(err) && s.standing().waiting == 0 {
-		return append(refusals, err), nil
+		return s.appendOwn(refusals, err), nil
 	}
 	return refusals, err
+}
+
+// appendOwn leaves out the refusal of a check-in that a program with another use has left unanswered, such as
+// another version. It says nothing about this application's license.
+func (s *stream) appendOwn(refusals []error, err error) []error {
+	var refusal *client.Error
+	if errors.As(err, &refusal) && refusal.Use() != nil && !equal(refusal.Use(), &s.options.Use) {
+		return refusals
+	}
+	return append(refusals, err)
 }
 
 // checkIn asks for a grant behind what is in the queue. A check-in in doubt is asked

@@ -38,6 +38,27 @@ func coveringGrant(w *world) {
 	w.network.set(0, false)
 	h.run(here, p, "send")
 	w.countedOf(p.item, 2)
+	checkInOfAnotherVersion(w, p)
+}
+
+// checkInOfAnotherVersion: a program sends the unanswered check-in of another version, and ignores its refusal.
+// Without background work, the call to send is the first that meets it.
+func checkInOfAnotherVersion(w *world, p project) {
+	open := func(version int) *device {
+		d := w.device("versions", "licenseKey", p.key, "product", "Cad", "modules", "", "version", version)
+		d.do("open")
+		return d
+	}
+	covered := open(3)
+	covered.do("checkIn")
+	w.network.set(0, true)
+	newer := open(5)
+	newer.refused("UNREACHABLE", "checkIn")
+	newer.end()
+	w.network.set(0, false)
+	covered.count(1)
+	covered.do("send")
+	w.countedOf(p.item, 3)
 }
 
 // missingServer: after one run has waited for a silent server, the next ones do not. [APP-4]

@@ -262,10 +262,17 @@ final class Sender {
     return a.tag == b.tag && a.sequence == b.sequence && a.stream == b.stream;
   }
 
-  /** Returns whether sending has to end: a device without a stream or a known item keeps its usage. */
+  /**
+   * Returns whether sending has to end: a device without a stream or a known item keeps its usage. Otherwise, the
+   * refusal of a check-in with another use says nothing about this application's license.
+   */
   private boolean noteRefusal(Request request, Answer answer) {
-    refusals.add(refusal(answer));
-    return request.type == Request.CHECK_IN && (answer.stream == 0 || device.store.read(DeviceState::waitsForGrant));
+    boolean checkIn = request.type == Request.CHECK_IN;
+    boolean ends = checkIn && (answer.stream == 0 || device.store.read(DeviceState::waitsForGrant));
+    if (ends || !checkIn || Arrays.equals(request.use.encode(), device.use)) {
+      refusals.add(refusal(answer));
+    }
+    return ends;
   }
 
   private Request request(DeviceState state, Change change) {
