@@ -323,7 +323,7 @@ func (a *attacker) report(ctx context.Context) ([]byte, error) {
 	}
 	checkIn := protocol.Request{Kind: protocol.KindCheckIn, ID: 1, UUID: uuid, Tag: 1, CheckIn: &protocol.CheckIn{Product: []byte(product), Version: 1}}
 	granted, err := ask(&checkIn)
-	if err == nil && granted.Challenge != 0 {
+	for err == nil && granted.Challenge != 0 && granted.Challenge != checkIn.CheckIn.Challenge {
 		checkIn.CheckIn.Challenge = granted.Challenge
 		granted, err = ask(&checkIn)
 	}

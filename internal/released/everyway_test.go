@@ -165,7 +165,7 @@ func (u *upgrade) checkIn(key string, uuid license.UUID, in *protocol.CheckIn) p
 	u.t.Helper()
 	request := protocol.Request{Kind: protocol.KindCheckIn, UUID: uuid, Tag: 1, CheckIn: in}
 	a := u.say(key, request)
-	if a.Challenge != 0 {
+	for a.Challenge != 0 && a.Challenge != in.Challenge { // as the protocol demands: a challenge may expire on the way
 		in.Challenge = a.Challenge
 		a = u.say(key, request)
 	}
