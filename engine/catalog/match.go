@@ -127,16 +127,21 @@ func (p *Project) HasRequirement(i *Item, now int64) bool {
 
 // Required is the item that this one depends on, if it is in force in the project.
 func (p *Project) Required(i *Item, now int64) *Item {
-	name := i.DependsOn
-	if !strings.Contains(name, "/") {
-		name = i.License.File.LicenseID + "/" + name
-	}
+	name := i.requiredName()
 	for _, other := range p.Items {
 		if other.Name() == name && other.Validity(now) == protocol.OK {
 			return other
 		}
 	}
 	return nil
+}
+
+// requiredName is DependsOn as "LicenseId/ItemId".
+func (i *Item) requiredName() string {
+	if strings.Contains(i.DependsOn, "/") {
+		return i.DependsOn
+	}
+	return i.License.File.LicenseID + "/" + i.DependsOn
 }
 
 // Validity checks the item's own state: suspended or revoked, its time, its grace [EXH-3].
