@@ -57,6 +57,10 @@ var (
 	descExpiry    = itemDesc("muster_item_expiry_timestamp_seconds", "When the item expires, before its grace.")
 	descEnd       = itemDesc("muster_item_end_timestamp_seconds", "When the item's grace ends: from then on devices get error 111.")
 
+	descRenewed = itemDesc("muster_item_renewed", "Always 1; of items that another item replaces in full at their end.")
+	descSupply  = itemDesc("muster_item_supply_used_ratio",
+		"The used share of all quotas, or overuse budgets, that serve the item's requests; of items that others add to.")
+
 	descProjectUses  = projectDesc("muster_project_item_uses", "Scans or pages of the item that came through the project.")
 	descProjectSeats = projectDesc("muster_project_item_seats", "Seats of the item that devices hold through the project.")
 
@@ -117,7 +121,7 @@ func (c *collector) Describe(ch chan<- *prometheus.Desc) {
 		descDecisions, descItem, descUses, descQuota, descLimit, descSeats, descSpent, descBudget, descDisputed, descSetAside, descNotReported, descExpiry, descEnd,
 		descUsed, descPeriodEnd, descSurplus, descWaiting, descWaits, descGivenUp, descWaited,
 		descProjectUses, descProjectSeats, descMet, descEvaluated, descDeliveries, descUndelivered,
-		descSuspended,
+		descSuspended, descRenewed, descSupply,
 	} {
 		ch <- d
 	}
@@ -133,8 +137,10 @@ func (c *collector) Collect(ch chan<- prometheus.Metric) {
 	projects := c.Selection.projects(cat)
 	c.collectDecisions(projects, ch)
 	now := c.Now()
+	succession := cat.SuccessionAt(now)
 	for _, item := range c.Selection.items(cat) {
 		collectItem(item, ch)
+		collectCover(item, succession.Of(item), ch)
 		if n := cat.Surplus(item, now); n > 0 {
 			ch <- prometheus.MustNewConstMetric(descSurplus, prometheus.GaugeValue, float64(n), item.Name())
 		}
@@ -144,6 +150,15 @@ func (c *collector) Collect(ch chan<- prometheus.Metric) {
 	}
 	c.collectAlerts(ch)
 	c.Upkeep.Collect(ch)
+}
+
+func collectCover(i *catalog.Item, cover catalog.Cover, ch chan<- prometheus.Metric) {
+	if cover.Renewed() {
+		ch <- prometheus.MustNewConstMetric(descRenewed, prometheus.GaugeValue, 1, i.Name())
+	}
+	if s := cover.Supply; s != nil {
+		ch <- prometheus.MustNewConstMetric(descSupply, prometheus.GaugeValue, float64(s.Used)/float64(s.Quota), i.Name())
+	}
 }
 
 func collectProject(p *catalog.Project, ch chan<- prometheus.Metric) {

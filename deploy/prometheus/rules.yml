@@ -201,7 +201,7 @@ groups:
           summary: "devices of project {{ $labels.project }} are refused: the quota is exhausted (120)"
           remedy: "muster help MusterQuotaExhausted"
       - alert: MusterItemExpired
-        expr: muster_item_expiry_timestamp_seconds < time() and muster_item_end_timestamp_seconds > time()
+        expr: muster_item_expiry_timestamp_seconds < time() and muster_item_end_timestamp_seconds > time() unless muster_item_renewed
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.item }} expired and serves its grace"

@@ -64,6 +64,8 @@ func TestDashboards(t *testing.T) {
 	prometheusPath(t)
 	s, demo := newShowcase(t), startDemo(t, "--devices", "20")
 	mustMuster(t, "backup", filepath.Join(t.TempDir(), "backup.tar.zst"), "--data", demo.facts["data"])
+	s.project("Packs", s.licenseFile("100099", "200001", 1,
+		terms("first-pack", "Packs", "scan", "100", 10), terms("second-pack", "Packs", "scan", "100", 400)))
 	s.call(http.MethodPost, "alerts/check", nil, nil)
 	load := s.metricsLoad()
 	p := startPrometheus(t, []string{s.p.Plane.URL, demo.facts["admin API"]})
@@ -75,6 +77,9 @@ func TestDashboards(t *testing.T) {
 	overview := readDashboard(t, "overview")
 	p.has("the demo's full item", ofItem(overview.query("Quota in use"), "planner")+" == 100", load)
 	p.has("the demo's queue", overview.query("Waiting for a seat")+" == 2", load)
+	expiries := readDashboard(t, "licensing").query("Days until items expire")
+	p.has("the expiry of the second pack", ofItem(expiries, "second-pack"), load)
+	p.has("no expiry of the renewed pack", "absent"+ofItem(expiries, "first-pack"), load)
 	p.checkRules()
 }
 

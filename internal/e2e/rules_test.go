@@ -261,6 +261,11 @@ func TestRules(t *testing.T) {
 		"a threshold is met":       edit("MusterThresholdMet", map[string]string{`muster_alert_met{instance="node-a",job="muster",rule="usage",subject="x",threshold="80"}`: "1"}),
 		"an item has expired":      edit("MusterItemExpired", map[string]string{`muster_item_expiry_timestamp_seconds{instance="node-a",item="x",job="muster"}`: "10", `muster_item_end_timestamp_seconds{instance="node-a",item="x",job="muster"}`: "100000"}),
 		"alerts are not evaluated": edit("MusterAlertsNotEvaluated", map[string]string{`muster_alerts_evaluated_timestamp_seconds{instance="alone",job="muster"}`: "-100000"}),
+		"an expired item is renewed": {rest.with(map[string]string{
+			`muster_item_expiry_timestamp_seconds{instance="node-a",item="x",job="muster"}`: "10",
+			`muster_item_end_timestamp_seconds{instance="node-a",item="x",job="muster"}`:    "100000",
+			`muster_item_renewed{instance="node-a",item="x",job="muster"}`:                  "1",
+		}), nil},
 		"the disk is slow": edit("MusterCommitSlow", map[string]string{
 			`muster_journal_commit_seconds_bucket{instance="slow",job="muster",le="0.25"}`: "0+10x59", `muster_journal_commit_seconds_bucket{instance="slow",job="muster",le="0.5"}`: "0+100x59", `muster_journal_commit_seconds_bucket{instance="slow",job="muster",le="+Inf"}`: "0+100x59",
 		}),
