@@ -151,14 +151,14 @@ func (l *alerting) alertMeasures(ctx context.Context, cat *catalog.Catalog) ([]a
 		others = append(others, more...)
 	}
 	list := make([]alerts.Measure, 0, 4*len(cat.Items)+len(cat.Projects))
+	items := slices.DeleteFunc(slices.Clone(cat.Items), func(i *catalog.Item) bool {
+		return i == nil || i.Removed || i.Revoked || i.Product == "" || i.License.Archived
+	})
 	err := l.read(ctx, cat, func(r *usage.Reader) {
 		r.Do(func(c *engine.Core) { list = append(list, limitMeasures(c)...) })
 		list = append(list, others...)
-		for item := range catalog.All(cat.Items) {
-			if item.Removed || item.Revoked || item.Product == "" || item.License.Archived {
-				continue
-			}
-			r.ItemMeasures(item, &l.outlooks, func(measures ...alerts.Measure) { list = append(list, measures...) })
+		for n, cover := range r.Covers(items) {
+			r.ItemMeasures(items[n], cover, &l.outlooks, func(more ...alerts.Measure) { list = append(list, more...) })
 		}
 		r.EndTurn()
 		list = append(list, r.Copies())

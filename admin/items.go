@@ -103,6 +103,14 @@ type Item struct {
 	Usage          Usage    `json:"usage"`                    // what the server has counted
 	// When it runs out; in lists, as of the last evaluation of alerts.
 	Forecast *Forecast `json:"forecast,omitempty"`
+	// The forecast together with its supply, or with a renewal that starts early; of a supply, only the lead has it.
+	JointForecast *Forecast `json:"jointForecast,omitempty"`
+	// The sum of the items that serve the same requests; missing if no other quota adds to this one [STAT-8].
+	Supply *Supply `json:"supply,omitempty"`
+	// An item that has room when this one is full, as LicenseId/ItemId; missing if there is none.
+	Fallback string `json:"fallback,omitempty"`
+	// The item that takes over after its end; missing if there is none.
+	Successor *Successor `json:"successor,omitempty"`
 	// The quota that would have been enough; only for an item with seats, and not in lists.
 	QuotaNeeded *QuotaNeeded `json:"enough,omitempty"`
 	// How many seats can be freed; only for an item with seats, and not in lists.
@@ -164,9 +172,11 @@ func (a *itemAPI) listItems(r *http.Request) (ItemList, error) {
 	answer := ItemList{Items: make([]Item, 0, len(page)), Next: next}
 	p, _ := cat.FindProject(r.URL.Query().Get("project")) // nil if none is given
 	now := a.now()                                        // a system call
+	succession := cat.SuccessionAt(now)
 	for _, item := range page {
-		view := itemView(cat, item, now)
-		view.Forecast = a.outlooks.Forecast(item, now)
+		view, cover := itemView(cat, item, now), succession.Of(item)
+		view.setCover(cover)
+		view.Forecast, view.JointForecast = a.outlooks.Forecast(item, now), a.outlooks.JointForecast(item, cover, now)
 		if p != nil {
 			view.UsedByProject = new(item.UsedBy(p))
 		}
@@ -230,9 +240,12 @@ func (a *itemAPI) showItem(r *http.Request) (Item, error) {
 	if err != nil {
 		return Item{}, err
 	}
-	view := itemView(cat, item, a.now())
+	now := a.now()
+	view, cover := itemView(cat, item, now), cat.SuccessionAt(now).Of(item)
+	view.setCover(cover)
 	err = a.read(r.Context(), cat, func(rd *usage.Reader) {
 		rd.Forecast(item, func(f *Forecast) { view.Forecast = f })
+		rd.JointForecast(item, cover, func(f *Forecast) { view.JointForecast = f })
 		if item.Product != "" && item.TakesSeats() {
 			rd.QuotaNeeded(item, func(q *QuotaNeeded) { view.QuotaNeeded = q })
 			rd.Do(func(c *engine.Core) { view.Freeing = new(freeingOf(c, item)) })

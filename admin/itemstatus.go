@@ -2,6 +2,7 @@ package admin
 
 import (
 	"muster/internal/itemwords"
+	"muster/internal/quota"
 )
 
 // Title is what people call the item.
@@ -30,10 +31,20 @@ func (i *Item) Status() itemwords.Status { return itemwords.StatusOf(new(i.signe
 func (i *Item) facts() itemwords.Facts {
 	f := itemwords.Facts{
 		State: i.State, Trial: i.Trial, Used: i.Usage.Held, Waiting: i.Usage.Waiting, Overuse: i.Usage.Overuse,
-		SetAside: i.Usage.SetAside, Surplus: i.Usage.Surplus,
+		SetAside: i.Usage.SetAside, Surplus: i.Usage.Surplus, Fallback: i.Fallback,
 	}
 	if i.Way().Metered() {
 		f.Used = i.Usage.Used()
+	}
+	if s := i.Supply; s != nil {
+		level := quota.Level{Used: s.Used, SetAside: s.SetAside, Quota: s.Quota, Limit: s.Limit}
+		f.Supply = itemwords.Supply{Level: level, Items: s.Items}
+	}
+	if s := i.Successor; s != nil {
+		f.Successor, f.Renewed = s.Item, s.Renews
+	}
+	if o := i.Outlook(); o != nil && o.BeforeExpiry {
+		f.RunsOut = o.Day
 	}
 	return f
 }

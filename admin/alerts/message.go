@@ -217,7 +217,7 @@ func (a *Alert) Now() string {
 	case Backup:
 		return "the scheduled backup failed"
 	case Expiry:
-		return a.expiryText()
+		return a.expiryText() + pick(a.Note != "", "; "+a.Note, "")
 	case RunsOut:
 		return fmt.Sprintf("%s; at this pace, it runs out around %s (%s to %s), before it %s", a.spent(), day(a.UsedUp), day(a.Early), day(a.Late),
 			pick(a.Again != 0, "starts again on "+day(a.Again), "expires"))
@@ -257,6 +257,9 @@ func (a *Alert) Warning() string {
 
 // advice is what can be done about it.
 func (a *Alert) advice() string {
+	if a.Rule == Expiry && a.Note != "" {
+		return "Check whether the remaining items are enough. If not, ask your vendor for a renewed license file."
+	}
 	full := a.Threshold >= 100
 	return cmp.Or(map[Rule]string{
 		Seats:      pick(full, "The quota is used up: further devices come in within the tolerance only, then they get error 120. Free seats that are not needed, or ask your vendor for a larger quota.", "Ask your vendor for a larger quota before it is used up; further devices would get error 120."),

@@ -125,12 +125,13 @@ type Measure struct {
 	End     int64  `json:"end,omitempty"`    // of the grace
 	// Of RunsOut: the rule that watches the same numbers, and when they run out, in unix seconds. In four of five cases,
 	// that is from Early to Late.
-	Watched Rule   `json:"watched,omitempty"`
-	UsedUp  int64  `json:"usedUp,omitempty"`
-	Early   int64  `json:"early,omitempty"`
-	Late    int64  `json:"late,omitempty"`
-	Again   int64  `json:"again,omitempty"` // unix second at which the quota starts again, of Uses and RunsOut [PER-1]
-	Note    string `json:"note,omitempty"`  // of an item: its use in words; of Revision: what it changes; of Backup: why it failed
+	Watched Rule  `json:"watched,omitempty"`
+	UsedUp  int64 `json:"usedUp,omitempty"`
+	Early   int64 `json:"early,omitempty"`
+	Late    int64 `json:"late,omitempty"`
+	Again   int64 `json:"again,omitempty"` // unix second at which the quota starts again, of Uses and RunsOut [PER-1]
+	// Of an item: its use in words; of Expiry: its successor; of Revision: what it changes; of Backup: why it failed.
+	Note string `json:"note,omitempty"`
 	// SetAside are uses that other devices cannot get. They count for thresholds, but are not used yet [SCAN-4].
 	SetAside uint64 `json:"-"`
 	// Paused: devices cannot use it at present, so alerts neither begin nor end.

@@ -1,6 +1,7 @@
 package portal
 
 import (
+	"cmp"
 	"time"
 
 	"muster/internal/itemwords"
@@ -29,7 +30,9 @@ func itemNews(r *itemRow, now time.Time) (list []attention) {
 func validity(r *itemRow, now time.Time) attention {
 	left, used := r.Expiry.Sub(now), len(r.Projects) > 0
 	switch {
-	case r.Removed:
+	case r.Removed || r.Renewed() && r.State != itemwords.Suspended:
+	case r.State == itemwords.Revoked && r.Successor != nil && left > 0:
+		return attention{Tone: itemwords.Near, Text: "revoked by the vendor", Detail: r.Status.Time}
 	case r.State == itemwords.Revoked && used && left > 0:
 		return attention{Tone: itemwords.Bad, Text: "revoked by the vendor, so devices get error 113",
 			Detail: "Ask your vendor why. This notice goes when you archive the license, or remove the item from its projects."}
@@ -37,6 +40,8 @@ func validity(r *itemRow, now time.Time) attention {
 		return attention{Tone: itemwords.Bad, Text: "suspended", Detail: r.Suspended}
 	case r.State == itemwords.InGrace:
 		return attention{Tone: itemwords.Bad, Text: "in its grace", Detail: r.Status.Time}
+	case r.State == itemwords.Expired && now.Sub(r.End) < expirySoon && r.Successor != nil:
+		return attention{Tone: itemwords.Near, Text: "expired", Detail: r.Status.Time}
 	case r.State == itemwords.Expired && now.Sub(r.End) < expirySoon && used:
 		return attention{Tone: itemwords.Near, Text: "expired, so devices get error 111", Detail: r.Status.Time}
 	case r.State == itemwords.Active && left < expirySoon:
@@ -50,18 +55,16 @@ func validity(r *itemRow, now time.Time) attention {
 }
 
 func fullness(r *itemRow) attention {
-	g, f := r.Gauge, r.Forecast
-	a := attention{Tone: itemwords.Near, Text: g.Text(), Detail: r.Status.Effect}
+	s := &r.Status
+	a := attention{Tone: s.UseTone, Text: cmp.Or(s.Together, s.Gauge.Text()), Detail: s.Effect}
 	switch {
-	case !r.InForce():
+	case !r.InForce() || !r.Leads() && r.Usage.Surplus == 0:
 		return attention{}
-	case g.Full && !r.Way().Metered() || r.Usage.Surplus > 0:
-		a.Tone, a.Link = itemwords.Bad, "/seats"
-	case g.Full || g.Spent() && r.HasBudget():
-		a.Tone = itemwords.Bad
-	case r.Status.Tone == itemwords.Near || g.Tone() != itemwords.Good:
-	case f != nil && f.BeforeExpiry && f.Early != "":
-		a.Text, a.Detail = "will be used up before it expires", pages.Sentence(f.Text)
+	case s.Gauge.Full && !r.Way().Metered() || r.Usage.Surplus > 0:
+		a.Link = "/seats"
+	case s.UseTone == itemwords.Bad || s.UseTone == itemwords.Near:
+	case s.Forecast != "":
+		a.Tone, a.Text, a.Detail = itemwords.Near, "will be used up before it expires", pages.Sentence(r.Outlook().Text)
 	default:
 		return attention{}
 	}

@@ -202,10 +202,10 @@ func (p *itemPage) Disputes() []admin.Record {
 
 // Outlook is the forecast, nil if the quota is used already: the sentence below the title says that.
 func (p *itemPage) Outlook() *admin.Forecast {
-	if p.Item.Gauge.Spent() {
+	if p.Item.Gauge.Spent() && p.Item.JointForecast == nil {
 		return nil
 	}
-	return p.Item.Forecast
+	return p.Item.Outlook()
 }
 
 // Counts says what the item's charge way counts.
@@ -247,8 +247,10 @@ func aheadOf(rows []itemRow, now time.Time) (list []ahead) {
 		if !r.InForce() {
 			continue
 		}
-		add(r.Expiry.Add(-time.Second), r, "near", "ends") // on its last day
-		if f := r.Forecast; f != nil && f.BeforeExpiry && f.Day != "" {
+		if !r.Renewed() {
+			add(r.Expiry.Add(-time.Second), r, "near", "ends") // on its last day
+		}
+		if f := r.Outlook(); f != nil && f.BeforeExpiry && f.Day != "" {
 			if day, err := time.Parse(time.DateOnly, f.Day); err == nil {
 				add(day.AddDate(0, 0, 1).Add(-time.Second), r, "bad", "is used up at this pace")
 			}

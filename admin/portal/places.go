@@ -97,6 +97,6 @@ func (r *itemRow) causes(code int) bool {
 	if len(r.Projects) == 0 {
 		return false
 	}
-	budgetSpent := r.InForce() && r.HasBudget() && r.Gauge.Spent()
-	return code == states[r.State] || code == noRoom && (r.Gauge.Full || budgetSpent)
+	budgetSpent := r.InForce() && r.HasBudget() && r.Gauge.Spent() && r.Fallback == ""
+	return code == states[r.State] && r.Successor == nil || code == noRoom && (r.Gauge.Full || budgetSpent)
 }

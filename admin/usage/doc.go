@@ -11,6 +11,7 @@
 //   - records.go, refused.go, causes.go: the latest single records, and the devices that are refused
 //   - used.go, shortages.go, waits.go: an item's use by day, the devices that found no room, and its queue
 //   - forecast.go, quotaneeded.go, suggested.go: when an item runs out, and how large its quota should be
+//   - supply.go: the forecast of items that serve the same requests
 //   - report*.go, renewals.go: the report of a period, and its mail
 //   - measures.go: the numbers that alerts look at
 package usage

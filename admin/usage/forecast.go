@@ -44,8 +44,8 @@ func (p *itemPast) forecast() *Forecast {
 	if remaining(i) == 0 {
 		return &Forecast{Text: usedUpText(i, now), BeforeExpiry: true}
 	}
-	if o, enough := p.outlook(); enough {
-		return forecastView(i, o, now)
+	if o, enough := extrapolate(i, p.pace(), i.Level()); enough {
+		return forecastView(i, catalog.Cover{}, o, now)
 	}
 	days, grain := uint32(forecast.HistoryMin), engine.Day
 	if i.ChargeWay.BySlot() {
@@ -110,17 +110,33 @@ func wordsOf(i *catalog.Item) *forecastWords {
 }
 
 // forecastView puts an outlook into words. now is the unix second at which the outlook was computed.
-func forecastView(i *catalog.Item, o forecast.Outlook, now int64) *Forecast {
+func forecastView(i *catalog.Item, cover catalog.Cover, o forecast.Outlook, now int64) *Forecast {
+	items := supplyOf(i, cover).Counted
+	f := describeOutlook(i, o, horizonOf(i, cover, now), now)
+	if wordsOf(i) == &overuseWords && f.Day != "" {
+		f.Text += "; from then on, " + fmt.Sprintf(spentBudgetFormat, words.Number(sumOfQuotas(items)))
+	}
+	if len(items) > 1 {
+		f.Text = fmt.Sprintf("across %d items and %s", len(items), f.Text)
+	}
+	return f
+}
+
+func sumOfQuotas(items []*catalog.Item) (total uint64) {
+	for _, i := range items {
+		total += i.Quota
+	}
+	return total
+}
+
+func describeOutlook(i *catalog.Item, o forecast.Outlook, h horizon, now int64) *Forecast {
 	w := wordsOf(i)
 	f := &Forecast{Method: w.method}
 	day := func(days int) string {
 		return words.UnixTime(now + int64(days)*calendar.DaySeconds).Format(time.DateOnly)
 	}
 	date := func(days int) string { return words.Date(day(days)) }
-	until, event := i.Expiry, "the license ends"
-	if again := i.NextPeriod(now); again != 0 {
-		until, event = again, "it starts again on "+itemwords.FirstDay(again)
-	}
+	until, event := h.at, h.event
 	switch end := int((until - now) / calendar.DaySeconds); {
 	case fullAtPeaks(i, o):
 		f.Text, f.BeforeExpiry = "at the busiest times, all seats are held already", true
@@ -137,9 +153,6 @@ func forecastView(i *catalog.Item, o forecast.Outlook, now int64) *Forecast {
 		f.BeforeExpiry = true
 		f.Text = fmt.Sprintf("at this pace, %s on %s (%s to %s), before %s", w.ends, date(o.Days), date(o.Early), date(o.Late), event)
 	}
-	if w == &overuseWords {
-		f.Text += "; from then on, " + fmt.Sprintf(spentBudgetFormat, words.Number(i.Quota))
-	}
 	f.Day, f.Early, f.Late = day(o.Days), day(o.Early), day(o.Late)
 	return f
 }
@@ -150,15 +163,15 @@ type outlook struct {
 	forecast.Outlook
 	enoughHistory bool
 	terms         *catalog.Terms // the item's terms at that time
-	left          uint64         // its remaining quota at that time
+	level         quota.Level    // of its supply at that time
 }
 
 // stillValid reports whether a new outlook would differ by a day at most. An outlook depends only on the past days,
 // the terms and the remaining quota.
-func (o *outlook) stillValid(i *catalog.Item, now int64) bool {
-	left := remaining(i)
-	return o.at/calendar.DaySeconds == now/calendar.DaySeconds && o.terms == i.Terms &&
-		left <= o.left && o.left-left <= o.left/forecast.DaysMax
+func (o *outlook) stillValid(s *catalog.Supply, now int64) bool {
+	before, left := o.level.Left(), s.Left()
+	return o.at/calendar.DaySeconds == now/calendar.DaySeconds && o.terms == s.Lead.Terms && o.level.Quota == s.Quota &&
+		left <= before && before-left <= before/forecast.DaysMax
 }
 
 // outlookSeconds is how long an outlook is shown. In a cluster, only the leader renews them, every day.
@@ -167,6 +180,7 @@ const outlookSeconds = 2 * calendar.DaySeconds
 // Outlooks keeps the outlook of each item from one evaluation of alerts to the next. The zero value is empty.
 type Outlooks struct {
 	byItem sync.Map // *outlook, by the item's ordinal
+	joint  sync.Map // *outlook of a supply, by the ordinal of its lead
 }
 
 // Forecast is the forecast of an item by the last evaluation of alerts, nil if there is
@@ -177,10 +191,35 @@ func (all *Outlooks) Forecast(i *catalog.Item, now int64) *Forecast {
 		return nil
 	}
 	o := last.(*outlook)
-	if !o.enoughHistory || remaining(i) == 0 || now-o.at > outlookSeconds || o.at < i.PeriodAt(now).From {
+	if !o.isCurrent(i, now) || remaining(i) == 0 {
 		return nil
 	}
-	return forecastView(i, o.Outlook, o.at)
+	return forecastView(i, catalog.Cover{}, o.Outlook, o.at)
+}
+
+// JointForecast is like Forecast, for an item together with its cover.
+func (all *Outlooks) JointForecast(i *catalog.Item, cover catalog.Cover, now int64) *Forecast {
+	last, ok := all.storeFor(cover).Load(i.Ordinal)
+	if !ok || !hasJointForecast(i, cover, now) {
+		return nil
+	}
+	o := last.(*outlook)
+	if !o.isCurrent(i, now) || o.level.Quota != supplyOf(i, cover).Quota {
+		return nil
+	}
+	return forecastView(i, cover, o.Outlook, o.at)
+}
+
+func (all *Outlooks) storeFor(cover catalog.Cover) *sync.Map {
+	if cover.Supply != nil {
+		return &all.joint
+	}
+	return &all.byItem
+}
+
+// isCurrent reports whether the outlook can still be shown.
+func (o *outlook) isCurrent(i *catalog.Item, now int64) bool {
+	return o.enoughHistory && now-o.at <= outlookSeconds && o.at >= i.PeriodAt(now).From
 }
 
 // canRunOut says whether something of an item can run out. Floating seats come back every day.
@@ -189,15 +228,12 @@ func canRunOut(i *catalog.Item) bool {
 }
 
 // remaining is an item's unused quota, without tolerance: uses that are not set aside, seats, or slots of the overuse
-// budget.
+// budget. A floating item has no budget.
 func remaining(i *catalog.Item) uint64 {
-	switch {
-	case i.ChargeWay.Metered():
-		return quota.Above(i.Quota, i.Usage.Use().Used()+i.Usage.SetAside.Load())
-	case i.ChargeWay.BySlot():
-		return quota.Above(i.OveruseSlots(), i.Usage.Overuse.Load())
+	if itemwords.IsFloating(&i.Item) {
+		return 0
 	}
-	return quota.Above(i.Quota, i.Usage.Held.Load())
+	return i.Level().Left()
 }
 
 // restIsSetAside reports whether a quota is not used up yet, but devices hold all of its remaining uses [SCAN-4].
@@ -208,15 +244,15 @@ func restIsSetAside(i *catalog.Item) bool {
 // seatHistoryDays is the history that a forecast of seats reads.
 const seatHistoryDays = 400
 
-// outlook says when the item runs out; enough is false if there is too little history.
-func (p *itemPast) outlook() (o forecast.Outlook, enough bool) {
+// extrapolate says when a level of an item's kind runs out; enough is false if there is too little history.
+func extrapolate(i *catalog.Item, daily []uint64, level quota.Level) (o forecast.Outlook, enough bool) {
 	switch {
-	case p.item.ChargeWay.Metered():
-		return forecast.RunOut(p.daily(forecast.DaysMax), remaining(p.item))
-	case p.item.ChargeWay.BySlot():
-		return forecast.Spent(p.overuse, remaining(p.item))
+	case i.ChargeWay.Metered():
+		return forecast.RunOut(daily, level.Left())
+	case i.ChargeWay.BySlot():
+		return forecast.Spent(daily, level.Left())
 	}
-	return forecast.Full(p.daily(seatHistoryDays), p.item.Quota)
+	return forecast.Full(daily, level.Quota)
 }
 
 // fullAtPeaks says that all seats of an item are held at the busiest times already.

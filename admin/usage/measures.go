@@ -2,6 +2,7 @@ package usage
 
 import (
 	"cmp"
+	"slices"
 
 	"muster/admin/alerts"
 	"muster/engine"
@@ -16,39 +17,73 @@ import (
 // floatingAlertsSince is the first release that has words for the rule [alerts.Floating].
 const floatingAlertsSince = license.Release5
 
-// ItemMeasures reads the measures of an item, and gives them to use after the reader's turn. It renews the item's outlook.
-func (r *Reader) ItemMeasures(i *catalog.Item, outlooks *Outlooks, use func(...alerts.Measure)) {
-	o, peak := outlooks.renew(r, i), r.floatingPeak(i)
-	r.AfterTurn(func() {
-		measures := itemMeasures(i, r.titles()(i), peak, r.now)
-		if measures[0].Rule == alerts.Floating && r.agreed < floatingAlertsSince {
-			measures[0].Paused = true
+// ItemMeasures reads the measures of an item, and gives them to use after the reader's turn. It renews the item's
+// outlooks. Only the lead of a supply measures its use, so a shortage causes one alert [STAT-8].
+func (r *Reader) ItemMeasures(i *catalog.Item, cover catalog.Cover, outlooks *Outlooks, use func(...alerts.Measure)) {
+	o := outlooks.renew(r, i, catalog.Cover{})
+	if leads(i, cover) && i.ChargeWay != license.Domain {
+		if cover.Supply != nil {
+			o = outlooks.renew(r, i, cover)
 		}
-		if canRunOut(i) {
-			measures = append(measures, runsOut(i, measures[0], o, r.now))
-		}
-		if n := r.cat.Surplus(i, r.now); n > 0 {
-			measures = append(measures, alerts.Measure{Rule: alerts.Surplus, Subject: i.Name(), Title: measures[0].Title, Value: n})
-		}
-		use(measures...)
-	})
+		peak := r.floatingPeak(supplyOf(i, cover))
+		r.AfterTurn(func() { use(r.quotaMeasures(i, cover, o, peak)...) })
+	}
+	r.AfterTurn(func() { use(r.ownMeasures(i, cover)...) })
 }
 
-// renew returns an item's outlook, which is ready after the reader's turn. It is empty for an item that cannot
-// run out at present.
-func (all *Outlooks) renew(r *Reader, i *catalog.Item) *outlook {
-	o := &outlook{at: r.now, terms: i.Terms, left: remaining(i)}
-	if !canRunOut(i) || o.left == 0 || i.License.Suspended != "" || r.now < i.Start || r.now >= i.Expiry {
-		return o
+// quotaMeasures are the use of an item's supply, and when it runs out.
+func (r *Reader) quotaMeasures(i *catalog.Item, cover catalog.Cover, o *outlook, peak uint64) []alerts.Measure {
+	supply := supplyOf(i, cover)
+	m := useMeasure(supply, peak, r.now)
+	m.Title = r.titles()(i)
+	covered := m.Value+m.SetAside >= m.Of && cover.Fallback != nil && !slices.Contains(supply.Items, cover.Fallback)
+	switch {
+	case cover.Renewed() && r.now >= i.End():
+		return nil
+	case m.Rule == alerts.Floating: // without a measure, its alert would be armed again every night
+		m.Paused = m.Paused || covered || r.agreed < floatingAlertsSince
+		return []alerts.Measure{m}
+	case covered:
+		return nil
 	}
-	if last, ok := all.byItem.Load(i.Ordinal); ok && last.(*outlook).stillValid(i, r.now) {
+	end := runsOut(i, m, o, r.now)
+	if h := horizonOf(i, cover, r.now); !end.Paused && h.at < end.Expiry && h.at <= end.UsedUp {
+		return []alerts.Measure{m} // the supply changes first
+	}
+	return []alerts.Measure{m, end}
+}
+
+// ownMeasures are an item's disputed uses, its time and its surplus [SCAN-3], [ALRT-5], [SEAT-1].
+func (r *Reader) ownMeasures(i *catalog.Item, cover catalog.Cover) (list []alerts.Measure) {
+	add := func(m alerts.Measure) {
+		m.Subject, m.Title = i.Name(), r.titles()(i)
+		list = append(list, m)
+	}
+	if i.Ceiling > 0 {
+		add(alerts.Measure{Rule: alerts.Disputed, Value: i.Usage.Disputed.Load()})
+	}
+	if !cover.Renewed() {
+		paused := i.License.Suspended != "" || r.now >= i.End()
+		add(alerts.Measure{Rule: alerts.Expiry, Expiry: i.Expiry, End: i.End(), Note: successorText(cover), Paused: paused})
+	}
+	if n := r.cat.Surplus(i, r.now); n > 0 {
+		add(alerts.Measure{Rule: alerts.Surplus, Value: n})
+	}
+	return list
+}
+
+// renew returns the outlook of an item's supply, which is ready after the reader's turn. It is empty if the supply
+// cannot run out at present.
+func (all *Outlooks) renew(r *Reader, i *catalog.Item, cover catalog.Cover) *outlook {
+	supply, store := supplyOf(i, cover), all.storeFor(cover)
+	if !canRunOut(i) || supply.Left() == 0 || i.State(r.now) != itemwords.Active {
+		return &outlook{}
+	}
+	if last, ok := store.Load(i.Ordinal); ok && last.(*outlook).stillValid(supply, r.now) {
 		return last.(*outlook)
 	}
-	past := r.past(i, r.today())
-	r.AfterTurn(func() {
-		o.Outlook, o.enoughHistory = past.outlook()
-		all.byItem.Store(i.Ordinal, o)
-	})
+	o := r.outlook(supply)
+	r.AfterTurn(func() { store.Store(i.Ordinal, o) })
 	return o
 }
 
@@ -77,49 +112,53 @@ func (r *Reader) Copies() alerts.Measure {
 	return m
 }
 
-// floatingPeak is the most seats of a floating item that were in use within 24 hours; 0 for other items. With it, an
-// item that is full every day causes one alert, and a short peak between two evaluations is seen.
-func (r *Reader) floatingPeak(i *catalog.Item) uint64 {
-	if !itemwords.IsFloating(&i.Item) {
+// floatingPeak is the most seats of a floating supply that were in use within 24 hours; 0 for other items. With it,
+// an item that is full every day causes one alert, and a short peak between two evaluations is seen.
+// An item fills only while those before it are full, so their peaks within an hour add up.
+func (r *Reader) floatingPeak(s *catalog.Supply) uint64 {
+	if !itemwords.IsFloating(&s.Lead.Item) {
 		return 0
 	}
+	var peaks []uint64
 	hour := engine.Hour.At(r.now)
-	return highest(r.values(engine.Scope{Item: i.Ordinal}, engine.Concurrency, engine.Hour, hour-24, hour))
+	for _, i := range s.Counted {
+		peaks = addAligned(peaks, r.values(engine.Scope{Item: i.Ordinal}, engine.Concurrency, engine.Hour, hour-24, hour))
+	}
+	return highest(peaks)
 }
 
-// itemMeasures are an item's use, and its time [ALRT-1], [ALRT-2], [ALRT-3], [ALRT-5], [SCAN-3].
-func itemMeasures(i *catalog.Item, title string, floatingPeak uint64, now int64) []alerts.Measure {
-	suspended := i.License.Suspended != ""
+// useMeasure is the use of a supply [ALRT-1], [ALRT-2], [ALRT-3].
+func useMeasure(s *catalog.Supply, floatingPeak uint64, now int64) alerts.Measure {
+	i := s.Lead
+	gauge := gaugeOf(i, now)
 	m := alerts.Measure{
-		Subject: i.Name(), Title: title, Of: i.Quota, Value: i.Usage.Held.Load(),
-		Note: gaugeOf(i, now).Text(), Paused: suspended || now < i.Start || now >= i.End(),
+		Rule: useRule(i), Subject: i.Name(), Value: s.Used, SetAside: s.SetAside, Of: s.Quota,
+		Again: i.NextPeriod(now), Paused: !gauge.Serves,
 	}
-	switch i.ChargeWay {
-	case license.DeviceYearly, license.DeviceQuarterly, license.DeviceMonthly, license.Server:
-		m.Rule = alerts.Seats
-	case license.DeviceDaily:
-		m.Rule = alerts.DailySeats
-	case license.Scan, license.Page:
-		m.Rule, m.Again = alerts.Uses, i.NextPeriod(now)
-		m.Value, m.SetAside = i.Usage.Use().Used(), i.Usage.SetAside.Load()
-	case license.ConcurrentDevice, license.ConcurrentInstance:
-		m.Rule, m.Of, m.Value = alerts.Overuse, i.OveruseSlots(), i.Usage.Overuse.Load()
+	if len(s.Counted) > 1 {
+		gauge = itemwords.Supply{Level: s.Level, Items: len(s.Counted)}.Gauge(&i.Item)
+		gauge.Waiting = i.Usage.Waiting.Load()
 	}
-	if itemwords.IsFloating(&i.Item) {
-		m.Rule, m.Of, m.Value = alerts.Floating, i.Quota, i.Usage.Held.Load()
-		if floatingPeak > m.Value {
-			m.Value, m.Note = floatingPeak, itemwords.UseInPeriod(&i.Item, floatingPeak)+" within the last 24 hours"
-		}
+	m.Note = gauge.Text()
+	if floatingPeak > m.Value {
+		gauge.Used, gauge.Waiting = floatingPeak, 0
+		m.Value, m.Note = floatingPeak, "up to "+gauge.Text()+" within the last 24 hours"
 	}
-	expiry := alerts.Measure{Rule: alerts.Expiry, Subject: i.Name(), Title: m.Title, Expiry: i.Expiry, End: i.End(), Paused: suspended || now >= i.End()}
-	if i.Ceiling > 0 {
-		disputed := alerts.Measure{Rule: alerts.Disputed, Subject: i.Name(), Title: m.Title, Value: i.Usage.Disputed.Load()}
-		return []alerts.Measure{m, disputed, expiry}
+	return m
+}
+
+func useRule(i *catalog.Item) alerts.Rule {
+	switch {
+	case i.ChargeWay.Metered():
+		return alerts.Uses
+	case itemwords.IsFloating(&i.Item):
+		return alerts.Floating
+	case i.ChargeWay.BySlot():
+		return alerts.Overuse
+	case i.ChargeWay == license.DeviceDaily:
+		return alerts.DailySeats
 	}
-	if m.Rule == "" { // domain: unlimited
-		return []alerts.Measure{expiry}
-	}
-	return []alerts.Measure{m, expiry}
+	return alerts.Seats
 }
 
 func gaugeOf(i *catalog.Item, now int64) itemwords.Gauge {

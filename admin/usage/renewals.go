@@ -32,11 +32,19 @@ func renewalIsDue(i *catalog.Item, now time.Time) bool {
 	return words.UnixTime(i.Expiry).Sub(now) < renewSoon && now.Sub(words.UnixTime(i.End())) < renewLate
 }
 
-// RenewalsOf lists the renewals that are due, the earliest first.
+// successorText names an item's successor; it is empty if there is none.
+func successorText(cover catalog.Cover) string {
+	if cover.Successor == nil {
+		return ""
+	}
+	return itemwords.Succeeds(cover.Successor.Item.Name(), cover.Successor.Renews)
+}
+
+// RenewalsOf lists the renewals that are due, the earliest first. Items that are renewed already are left out.
 func RenewalsOf(cat *catalog.Catalog, items []*catalog.Item, now time.Time) (list []Renewal) {
-	title := titlesOf(cat)
+	title, succession := titlesOf(cat), cat.SuccessionAt(now.Unix())
 	for i := range catalog.All(items) {
-		if renewalIsDue(i, now) {
+		if renewalIsDue(i, now) && !succession.Of(i).Renewed() {
 			list = append(list, Renewal{
 				Item: i.Name(), Title: title(i), Sold: itemwords.Quantity(&i.Item), Vendor: i.License.File.Vendor,
 				State: itemwords.StateAt(&i.Item, now.Unix()), Expiry: words.UnixTime(i.Expiry),

@@ -142,6 +142,7 @@ func (r *Reader) Report(p Period, items []*catalog.Item, byProject bool) *Report
 			rows.read(r, item)
 		}
 	}
+	r.advise(report)
 	return report
 }
 

@@ -3,6 +3,8 @@ package usage
 import (
 	"cmp"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"muster/engine/catalog"
@@ -10,31 +12,100 @@ import (
 	"muster/internal/words"
 )
 
-// advice is what an operator can do next about an item: about its quota, and about its renewal.
-func (r *ItemReport) advice(i *catalog.Item, now time.Time) string {
-	switch {
-	case i.Revoked:
-		return "the vendor has revoked it: ask why, or archive its license"
-	case now.Unix() >= i.Expiry:
-		return "it has expired: renew it, or archive its license"
+// advise adds the advice to the rows of a report. It judges together the items that serve the same requests [STAT-8].
+func (r *Reader) advise(report *Report) {
+	r.EndTurn() // completes the rows
+	var items []*catalog.Item
+	a := adviser{rows: map[uint32]*ItemReport{}, from: report.From, now: report.Made}
+	for n := range report.Items {
+		if i, ok := r.cat.ItemByName(report.Items[n].Item); ok && !i.Removed && !i.License.Archived {
+			items = append(items, i)
+			a.rows[i.Ordinal] = &report.Items[n]
+		}
 	}
-	shortage, renewal := r.shortage(i, now), "renew it by "+itemwords.LastDay(i.Expiry)
-	switch {
-	case !renewalIsDue(i, now):
-		return cmp.Or(shortage, r.otherAdvice(i))
-	case shortage == "":
-		return renewal
+	for n, cover := range r.Covers(items) {
+		i, row := items[n], a.rows[items[n].Ordinal]
+		if cover.Supply != nil && remaining(i) > 0 {
+			row.Outlook = ""
+		}
+		row.runsOut = row.runsOut && cover.Supply == nil
+		r.JointForecast(i, cover, func(f *Forecast) { row.setOutlook(i, f, r.today()) })
+		r.AfterTurn(func() { row.Advice = a.advice(i, cover) })
 	}
-	return shortage + "; " + renewal
 }
 
-// shortage is the advice for an item whose quota is too small, or will be; "" for other items.
-func (r *ItemReport) shortage(i *catalog.Item, now time.Time) string {
-	metered, unused := i.ChargeWay.Metered(), remaining(i)
-	yearsLeft := float64(i.Expiry-now.Unix()) / (365 * 24 * time.Hour).Seconds()
+// adviser makes the advice of a report.
+type adviser struct {
+	rows map[uint32]*ItemReport // by item ordinal
+	from time.Time              // the start of the period
+	now  time.Time
+}
+
+// advice is what an operator can do next about an item: about its quota, and about its renewal.
+func (a *adviser) advice(i *catalog.Item, cover catalog.Cover) string {
+	successor := successorText(cover)
+	switch {
+	case i.Revoked:
+		return clauses("the vendor has revoked it: ask why, or archive its license", successor)
+	case a.now.Unix() >= i.Expiry && cover.Renewed():
+		return "nothing to do: " + successor
+	case a.now.Unix() >= i.Expiry:
+		return clauses("it has expired: renew it, or archive its license", successor)
+	}
+	shortage := a.quotaAdvice(i, cover)
+	switch {
+	case !renewalIsDue(i, a.now):
+		return cmp.Or(shortage, a.rows[i.Ordinal].otherAdvice(i))
+	case cover.Renewed():
+		return clauses(cmp.Or(shortage, "nothing to do"), successor)
+	}
+	return clauses(shortage, "renew it by "+itemwords.LastDay(i.Expiry), successor)
+}
+
+// clauses joins the texts that are not empty.
+func clauses(texts ...string) string {
+	return strings.Join(slices.DeleteFunc(texts, func(text string) bool { return text == "" }), "; ")
+}
+
+// quotaAdvice names a shortage once for a supply, in the row of its lead. The other rows refer to that row.
+func (a *adviser) quotaAdvice(i *catalog.Item, cover catalog.Cover) string {
+	supply := supplyOf(i, cover)
+	usedUp := i.ChargeWay.Metered() && remaining(i) == 0
+	switch {
+	case usedUp && cover.Fallback != nil && (!leads(i, cover) || supply.Left() == 0):
+		return "it is used up, and " + itemwords.TakesOver(cover.Fallback.Name())
+	case !leads(i, cover):
+		return "see item " + supply.Lead.Name() + ", which serves the same devices"
+	}
+	return a.total(supply).shortage(supply, horizonOf(i, cover, a.now.Unix()), a.now)
+}
+
+// total is the row of a supply's lead, with the demand of all its items. It leaves out the refusals if a purchase since
+// the start of the period has made the supply large enough.
+func (a *adviser) total(s *catalog.Supply) *ItemReport {
+	total := *a.rows[s.Lead.Ordinal]
+	for _, i := range s.Counted {
+		if row := a.rows[i.Ordinal]; row != nil && i.Ordinal != s.Lead.Ordinal {
+			total.Suggested += row.Suggested
+			total.Refused, total.overQuota = max(total.Refused, row.Refused), max(total.overQuota, row.overQuota)
+		}
+	}
+	isNew := func(i *catalog.Item) bool { return max(i.Start, i.License.Imported) > a.from.Unix() }
+	fits := s.Lead.ChargeWay.Metered() || total.Known("suggested") && total.Suggested <= sumOfQuotas(s.Counted)
+	if len(s.Items) > 1 && s.Left() > 0 && fits && slices.ContainsFunc(s.Counted, isNew) {
+		total.Refused, total.overQuota = total.Refused-total.overQuota, 0
+	}
+	return &total
+}
+
+// shortage is the advice for a supply that is too small, or will be before its horizon; "" for others.
+func (r *ItemReport) shortage(s *catalog.Supply, h horizon, now time.Time) string {
+	i := s.Lead
+	metered, unused := i.ChargeWay.Metered(), s.Left()
+	yearsLeft := float64(h.at-now.Unix()) / (365 * 24 * time.Hour).Seconds()
 	const freeOrOrder = "free seats that are not used, or ask for a larger quota"
 	switch {
-	case restIsSetAside(i):
+	case metered && unused == 0 && s.Used < s.Quota:
 		return "the rest is set aside for devices: wait for their reports, or ask the vendor for a larger quota"
 	case metered && unused == 0 && i.NextPeriod(now.Unix()) != 0:
 		return "it is used up for this " + r.Every + ": wait until it starts again, or ask the vendor for a larger quota"
@@ -51,7 +122,7 @@ func (r *ItemReport) shortage(i *catalog.Item, now time.Time) string {
 	case r.Known("used") && itemwords.HasBudget(&i.Item) && r.Used > i.Quota:
 		return "up to " + words.Number(r.Used) + " were in use at a time: " +
 			"the overuse budget covers what is above the quota; see how much is left"
-	case i.TakesSeats() && r.Suggested > i.Quota:
+	case i.TakesSeats() && r.Suggested > sumOfQuotas(s.Counted):
 		return fmt.Sprintf("%s were needed in the last %d days: %s", words.Number(r.Suggested), quotaNeededDays, freeOrOrder)
 	}
 	return ""

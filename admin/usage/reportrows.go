@@ -69,9 +69,6 @@ func (m *reportRows) add(p *itemPast, title string, queue *Waits, seats *demand,
 		row.Suggested, known = p.suggested(seats, row.runsOut)
 		row.noteKnown("suggested", known)
 	}
-	if !gone {
-		row.Advice = row.advice(i, m.report.Made)
-	}
 	m.report.Items = append(m.report.Items, row)
 }
 
@@ -138,7 +135,11 @@ func (r *ItemReport) addOutlook(p *itemPast) {
 	if f == nil || f.Method == "" && !f.BeforeExpiry { // there is not enough history
 		return
 	}
+	r.setOutlook(p.item, f, p.today())
+}
+
+func (r *ItemReport) setOutlook(i *catalog.Item, f *Forecast, today uint32) {
 	r.Outlook = f.Text
 	// Seats that are all held already may be just enough: a device that finds none is counted as refused.
-	r.runsOut = f.BeforeExpiry && (p.item.ChargeWay.Metered() || f.Day > dayText(p.today()))
+	r.runsOut = f.BeforeExpiry && (i.ChargeWay.Metered() || f.Day > dayText(today))
 }

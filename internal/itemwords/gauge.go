@@ -17,6 +17,7 @@ type Gauge struct {
 	Unlimited   bool
 	Serves      bool // devices can use the item
 	Full        bool // the tolerance is used too, so the next device gets no grant
+	Covered     bool // other items have room, so a full bar is no warning
 }
 
 // IsFloating reports whether an item counts what is used at the same time, and permits nothing above its quota.
@@ -60,7 +61,7 @@ func (g Gauge) Spent() bool { return g.Percent >= 100 }
 // Tone is the color of the bar: good, near, full or idle.
 func (g Gauge) Tone() string {
 	switch {
-	case !g.Serves:
+	case !g.Serves || g.Covered && g.Percent >= NearPercent:
 		return Idle
 	case g.Spent() || g.Full:
 		return "full"

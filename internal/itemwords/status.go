@@ -1,6 +1,10 @@
 package itemwords
 
 import (
+	"slices"
+	"strings"
+
+	"muster/internal/quota"
 	"muster/internal/words"
 	"muster/license"
 )
@@ -58,6 +62,13 @@ type Facts struct {
 	Waiting  uint64 // devices in the queue
 	Surplus  uint64 // seats beyond a limit [SEAT-1]
 	Overuse  uint64 // units drawn from the overuse budget
+	RunsOut  string // the day on which the forecast leaves no room, as YYYY-MM-DD; empty if the quota lasts
+
+	// Other items that serve the same requests [STAT-8].
+	Supply    Supply
+	Fallback  string // has room when this item is full
+	Successor string // serves after the end of this item
+	Renewed   bool   // the successor replaces it in full
 }
 
 // Serves reports whether devices can use the item.
@@ -65,9 +76,12 @@ func (f Facts) Serves() bool { return f.State == Active || f.State == InGrace }
 
 // Status is how an item stands.
 type Status struct {
-	Gauge Gauge
-	Badge string // in a word or two, such as "full"
-	Tone  string
+	Gauge    Gauge
+	Badge    string // in a word or two, such as "full"
+	Tone     string
+	UseTone  string // the color by use alone, without state and forecast; empty if the item does not serve
+	Together string // the use of its supply, such as "12 of 20 in use across 2 items"; it may be empty
+	Forecast string // such as "At this pace, it runs out around 3 Mar 2027."; it may be empty
 	// Effect is what the use means for the next device, such as "New devices are refused."; it may be empty.
 	Effect string
 	Time   string // such as "The trial runs until 25 Jan 2027."
@@ -75,29 +89,70 @@ type Status struct {
 
 // StatusOf describes an item.
 func StatusOf(it *license.Item, f Facts) Status {
-	s := Status{Gauge: gaugeOf(it, f), Badge: f.State, Tone: ToneOf(f.State), Time: TimeOf(it, f)}
+	s := Status{Gauge: gaugeOf(it, f), Time: TimeOf(it, f)}
 	if f.Serves() {
-		s.Effect = effectOf(it, s.Gauge, f.SetAside)
+		s.describeUse(it, f)
 	}
+	if f.Successor != "" {
+		s.Time += " " + words.Sentence(Succeeds(f.Successor, f.Renewed))
+	}
+	s.Tone = s.UseTone
 	switch {
 	case f.Surplus > 0 && f.Serves():
-		s.Badge, s.Tone, s.Effect = "over the limit", Bad, Surplus(f.Surplus)+"."
+	case f.State == InGrace && f.Renewed:
+		s.Badge, s.Tone = "renewed", Idle
 	case f.State != Active:
-	case s.Gauge.Full:
-		s.Badge, s.Tone = "full", Bad
-		if it.ChargeWay.Metered() {
-			s.Badge = "used up"
-		}
-	case s.Gauge.Spent() && HasBudget(it):
-		s.Badge, s.Tone = "budget spent", Bad
-	case s.Gauge.Spent():
-		s.Badge, s.Tone = "on tolerance", Near
-	case f.SetAside > 0 && f.Used+f.SetAside >= it.Quota:
-		s.Badge, s.Tone = "all set aside", Near
-	case s.Gauge.Percent >= NearPercent:
-		s.Badge, s.Tone = "nearly full", Near
+		s.Badge, s.Tone = f.State, ToneOf(f.State)
+	case f.RunsOut != "" && (s.Tone == Good || s.Tone == Idle):
+		s.Badge, s.Tone = "runs out", Near
+		s.Forecast = "At this pace, it runs out around " + words.Date(f.RunsOut) + "."
 	}
 	return s
+}
+
+// describeUse judges the use of an item that serves.
+func (s *Status) describeUse(it *license.Item, f Facts) {
+	if f.Surplus > 0 {
+		s.Badge, s.UseTone, s.Effect = "over the limit", Bad, Surplus(f.Surplus)+"."
+		return
+	}
+	own := quota.Level{Used: s.Gauge.Used, SetAside: f.SetAside, Quota: s.Gauge.Quota, Limit: it.Limit()}
+	if f.Supply.Items > 1 {
+		s.judgeSupply(it, f)
+	} else {
+		s.judge(it, s.Gauge, own)
+	}
+	if f.Fallback != "" && own.Left() == 0 {
+		s.handOver(it, f)
+	}
+	s.Gauge.Covered = f.Fallback != "" && (s.UseTone == Good || s.UseTone == Idle)
+}
+
+// judge sets the badge, the color and the effect that follow from a gauge and its level.
+func (s *Status) judge(it *license.Item, g Gauge, level quota.Level) {
+	s.Badge, s.UseTone, s.Effect = Active, Good, effectOf(it, g, level)
+	switch {
+	case g.Full && HasBudget(it):
+		s.Badge, s.UseTone = "full", Bad
+	case g.Full || g.Spent() && HasBudget(it):
+		s.Badge, s.UseTone = spentBadge(it), Bad
+	case g.Spent():
+		s.Badge, s.UseTone = "on tolerance", Near
+	case level.SetAside > 0 && level.Left() == 0:
+		s.Badge, s.UseTone = "all set aside", Near
+	case g.Percent >= NearPercent:
+		s.Badge, s.UseTone = "nearly full", Near
+	}
+}
+
+func spentBadge(it *license.Item) string {
+	switch {
+	case it.ChargeWay.Metered():
+		return "used up"
+	case HasBudget(it):
+		return "budget spent"
+	}
+	return "full"
 }
 
 // Surplus says what happens to seats beyond a quota, a cap or a reserve.
@@ -110,14 +165,16 @@ func (s Status) Sentence() string {
 	if !s.Gauge.Serves {
 		return s.Time
 	}
-	if s.Effect == "" {
-		return s.Gauge.Text() + ". " + s.Time
+	use := s.Gauge.Text()
+	if s.Together != "" {
+		use += "; " + s.Together
 	}
-	return s.Gauge.Text() + ". " + s.Effect + " " + s.Time
+	parts := []string{use + ".", s.Effect, s.Forecast, s.Time}
+	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), " ")
 }
 
-func effectOf(it *license.Item, g Gauge, setAside uint64) string {
-	unit := UnitOf(it)
+func effectOf(it *license.Item, g Gauge, level quota.Level) string {
+	unit, setAside := UnitOf(it), level.SetAside
 	switch {
 	case g.Unlimited:
 		return ""
@@ -134,7 +191,7 @@ func effectOf(it *license.Item, g Gauge, setAside uint64) string {
 	case g.Full:
 		return "New " + unit.Many + " are refused."
 	case g.Spent():
-		return "The license tolerates up to " + words.Number(it.Limit()) + "."
+		return "The license tolerates up to " + words.Number(level.Limit) + "."
 	case setAside > 0 && g.Used+setAside >= g.Quota:
 		return "The rest is set aside for devices, so further ones are refused."
 	case setAside > 0:

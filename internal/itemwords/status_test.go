@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"muster/internal/quota"
 	"muster/license"
 )
 
@@ -24,6 +25,14 @@ func TestStatusOf(t *testing.T) {
 		{budget, Facts{Used: 9, Overuse: 40},
 			"40 of 50 overuse units used. Use above 3 devices at a time draws on them.", Near, Near},
 		{budget, Facts{Overuse: 50}, "50 of 50 overuse units used. Only 3 devices at a time can be used now.", Bad, "full"},
+		{scans, Facts{Used: 50, RunsOut: "2027-03-03"},
+			"50 of 100 scans used. 50 are left. At this pace, it runs out around 3 Mar 2027.", Near, Good},
+		{scans, Facts{Used: 105, Fallback: "M/a"}, "105 of 100 scans used. Item M/a takes over.", Idle, Idle},
+		{scans, Facts{Used: 90, Fallback: "M/a", Supply: Supply{quota.Level{Used: 90, Quota: 200, Limit: 210}, 2}},
+			"90 of 100 scans used; 90 of 200 scans used across 2 items. 110 are left.", Good, Idle},
+		{budget, Facts{Overuse: 50, Fallback: "M/a", Supply: Supply{quota.Level{Used: 90, Quota: 100, Limit: 100}, 2}},
+			"50 of 50 overuse units used; 90 of 100 overuse units used across 2 items. " +
+				"Use above their quotas draws on them. Item M/a takes over.", Near, "full"},
 		{license.Item{ChargeWay: license.Domain, Quota: 1}, Facts{Used: 7}, "7 devices in use, no limit.", Good, Good},
 		{license.Item{ChargeWay: license.Server}, Facts{}, "0 of 0 servers in use. New servers are refused.", Bad, "full"},
 	} {

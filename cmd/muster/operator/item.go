@@ -13,6 +13,7 @@ import (
 
 	"muster/admin"
 	"muster/internal/input"
+	"muster/internal/itemwords"
 	"muster/internal/remote"
 	"muster/internal/words"
 	"muster/license"
@@ -142,7 +143,12 @@ func nowOf(i *admin.Item) string {
 	if i.Product == "" {
 		return i.Sold()
 	}
-	return cmp.Or(i.Description, i.Product) + ": " + i.Status().Gauge.Text()
+	gauge := i.Status().Gauge
+	text := cmp.Or(i.Description, i.Product) + ": " + gauge.Text()
+	if gauge.Spent() && i.Fallback != "" {
+		text += "; " + itemwords.TakesOver(i.Fallback)
+	}
+	return text
 }
 
 // few is a list that fits into a cell: its words, or how many there are.
@@ -234,8 +240,8 @@ func showUse(t *table, i *admin.Item) {
 	if i.Usage.Withdrawn > 0 {
 		t.row("rejected after counting", i.Usage.Withdrawn)
 	}
-	if i.Forecast != nil {
-		t.row("forecast", i.Forecast.Text)
+	if f := i.Outlook(); f != nil {
+		t.row("forecast", f.Text)
 	}
 	if i.QuotaNeeded != nil {
 		t.row("quota needed", i.QuotaNeeded.Text)

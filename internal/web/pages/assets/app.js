@@ -359,7 +359,8 @@
     const percent = Math.floor((value * 100) / meter.max);
     meter.value = value;
     meter.setAttribute("aria-label", `${gauge.dataset.gauge}: ${percent} % used`);
-    meter.className = "meter meter-" + (percent < 80 ? "good" : value < meter.max ? "near" : "full");
+    const high = "covered" in gauge.dataset ? "idle" : value < meter.max ? "near" : "full";
+    meter.className = "meter meter-" + (percent < 80 ? "good" : high);
     gauge.querySelector("[data-percent]").textContent = percent + " %";
   };
   // eventsURL asks for the items of this page alone, unless their names are too long for an address.
