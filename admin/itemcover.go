@@ -23,7 +23,8 @@ type Successor struct {
 func (i *Item) setCover(cover catalog.Cover) {
 	if s := cover.Supply; s != nil {
 		i.Supply = &Supply{
-			Items: len(s.Counted), Lead: s.Lead.Name(), Used: s.Used, SetAside: s.SetAside, Quota: s.Quota, Limit: s.Limit,
+			Items: len(s.Counted), Lead: s.Lead.Name(),
+			Used: s.Used, SetAside: s.SetAside, Quota: s.Quota, Limit: s.Limit,
 		}
 	}
 	if cover.Fallback != nil {

@@ -84,7 +84,8 @@ func TestTwoPacksRunOutTogether(t *testing.T) { // [STAT-8] [PLAN-1]
 	b.wantAdvice("see item 1001/b", "order more before it is used up")
 	var list ItemList
 	b.call(localToken, "GET", "/api/v1/items", noBody, ok, &list)
-	if own, joint := list.Items[0].Forecast, list.Items[1].JointForecast; own == nil || joint == nil || joint.Day <= own.Day {
+	own, joint := list.Items[0].Forecast, list.Items[1].JointForecast
+	if own == nil || joint == nil || joint.Day <= own.Day {
 		t.Errorf("forecast of the first pack %+v, of both %+v; want a later day for both", own, joint)
 	}
 	b.scanDaily(project, 15, 2) // the second pack has only five days of history
@@ -141,7 +142,7 @@ func TestImportedRenewal(t *testing.T) { // [STAT-8] [ALRT-5]
 	}
 
 	b = renewedWith(9)
-	const smaller = "30 Nov 2026; item 1001/b takes over, but does not replace it in full"
+	const smaller = "30 Nov 2026; item 1001/b lasts longer, but does not replace it in full"
 	b.wantNewAlerts(alerts.Expiry, "1001/a: ends in less than 30 days; its last day is "+smaller)
 	b.wantAdvice("renew it by " + smaller)
 }

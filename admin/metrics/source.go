@@ -157,7 +157,8 @@ func collectCover(i *catalog.Item, cover catalog.Cover, ch chan<- prometheus.Met
 		ch <- prometheus.MustNewConstMetric(descRenewed, prometheus.GaugeValue, 1, i.Name())
 	}
 	if s := cover.Supply; s != nil {
-		ch <- prometheus.MustNewConstMetric(descSupply, prometheus.GaugeValue, float64(s.Used)/float64(s.Quota), i.Name())
+		ratio := float64(s.Used) / float64(s.Quota)
+		ch <- prometheus.MustNewConstMetric(descSupply, prometheus.GaugeValue, ratio, i.Name())
 	}
 }
 

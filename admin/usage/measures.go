@@ -63,8 +63,10 @@ func (r *Reader) ownMeasures(i *catalog.Item, cover catalog.Cover) (list []alert
 		add(alerts.Measure{Rule: alerts.Disputed, Value: i.Usage.Disputed.Load()})
 	}
 	if !cover.Renewed() {
-		paused := i.License.Suspended != "" || r.now >= i.End()
-		add(alerts.Measure{Rule: alerts.Expiry, Expiry: i.Expiry, End: i.End(), Note: successorText(cover), Paused: paused})
+		add(alerts.Measure{
+			Rule: alerts.Expiry, Expiry: i.Expiry, End: i.End(), Note: successorText(cover),
+			Paused: i.License.Suspended != "" || r.now >= i.End(),
+		})
 	}
 	if n := r.cat.Surplus(i, r.now); n > 0 {
 		add(alerts.Measure{Rule: alerts.Surplus, Value: n})
@@ -122,7 +124,8 @@ func (r *Reader) floatingPeak(s *catalog.Supply) uint64 {
 	var peaks []uint64
 	hour := engine.Hour.At(r.now)
 	for _, i := range s.Counted {
-		peaks = addAligned(peaks, r.values(engine.Scope{Item: i.Ordinal}, engine.Concurrency, engine.Hour, hour-24, hour))
+		scope := engine.Scope{Item: i.Ordinal}
+		peaks = addAligned(peaks, r.values(scope, engine.Concurrency, engine.Hour, hour-24, hour))
 	}
 	return highest(peaks)
 }

@@ -64,7 +64,9 @@ func TestOutlookIsKept(t *testing.T) {
 	var outlooks Outlooks
 	var last any
 	expect := func(when string, renewed bool) {
-		err := Read(t.Context(), b, b.Catalog(), b.Time.Unix(), func(r *Reader) { outlooks.renew(r, scans, catalog.Cover{}) })
+		err := Read(t.Context(), b, b.Catalog(), b.Time.Unix(), func(r *Reader) {
+			outlooks.renew(r, scans, catalog.Cover{})
+		})
 		now, _ := outlooks.byItem.Load(scans.Ordinal)
 		if err != nil || (now != last) != renewed {
 			t.Errorf("%s: renewed is %v, want %v; %v", when, now != last, renewed, err)

@@ -143,6 +143,10 @@ func TestCoverOfFullItem(t *testing.T) { // [STAT-8]
 }
 
 func TestSuccessor(t *testing.T) { // [STAT-8]
+	inTwoParts := func(s *site) {
+		c := s.add(s.p, s.item("c", 730))
+		c.Start, c.Quota, s.b.Quota = s.b.Start, 4, 6
+	}
 	inUse := func(bStartDay, today int64) func(*site) {
 		return func(s *site) {
 			s.b.Start, s.now = bStartDay*day, today*day
@@ -157,7 +161,7 @@ func TestSuccessor(t *testing.T) { // [STAT-8]
 		"starts in the grace": {func(s *site) { s.b.Start = s.a.End() }, true, true},
 		"devices have moved":  {inUse(365, 366), true, true},
 		"after a past gap":    {inUse(380, 381), true, true},
-		"in two parts":        {func(s *site) { s.b.Quota, s.add(s.p, s.item("c", 730)).Start = 1, s.b.Start }, true, true},
+		"in two parts":        {inTwoParts, true, true},
 		"second pack":         {func(s *site) { s.packs(5, 0) }, true, true},
 		"smaller":             {func(s *site) { s.b.Quota = 9 }, true, false},
 		"capped":              {func(s *site) { s.capB(9, 0) }, true, false},

@@ -8,8 +8,8 @@ import (
 	"muster/internal/quota"
 )
 
-// Supply is the sum of the quotas that an item's devices can use now. Unlike a [Catalog.Pool], it has only active items,
-// and may have items that permit more. An item with a cap or a reserve in the way is only a [Cover.Fallback].
+// Supply is the sum of the quotas that an item's devices can use now. Unlike a [Catalog.Pool], it has only active
+// items, and these may permit more. An item that a cap or a reserve limits is only a [Cover.Fallback].
 type Supply struct {
 	quota.Level // of Counted
 
@@ -23,7 +23,8 @@ type Supply struct {
 func (i *Item) Level() quota.Level {
 	switch {
 	case i.ChargeWay.Metered():
-		return quota.Level{Used: i.Usage.Use().Used(), SetAside: i.Usage.SetAside.Load(), Quota: i.Quota, Limit: i.Limit()}
+		used := i.Usage.Use().Used()
+		return quota.Level{Used: used, SetAside: i.Usage.SetAside.Load(), Quota: i.Quota, Limit: i.Limit()}
 	case itemwords.HasBudget(&i.Item):
 		return quota.Level{Used: i.Usage.Overuse.Load(), Quota: i.OveruseSlots(), Limit: i.OveruseSlots()}
 	}

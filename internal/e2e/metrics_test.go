@@ -90,7 +90,8 @@ func TestMetricsAreDocumented(t *testing.T) {
 // The table "How many series" in docs/METRICS.md agrees with what a server exports.
 func TestSeriesAreDocumented(t *testing.T) {
 	w := newWorld(t)
-	w.importItems(item("scans", "scan", "1000"), item("credit", "scan", "1000", license.Field{Name: "Credit", Value: "10"}),
+	credit := terms("credit", "Other", "scan", "1000", 30, license.Field{Name: "Credit", Value: "10"})
+	w.importItems(item("scans", "scan", "1000"), credit,
 		item("slots", "concurrent-device", "10"), item("seats", "device-yearly", "10"))
 	answer, err := http.Get(w.p.Plane.URL + "/metrics")
 	if err != nil {

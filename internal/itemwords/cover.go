@@ -37,7 +37,7 @@ func Succeeds(item string, renews bool) string {
 	if renews {
 		return "item " + item + " renews it"
 	}
-	return TakesOver(item) + ", but does not replace it in full"
+	return "item " + item + " lasts longer, but does not replace it in full"
 }
 
 // judgeSupply replaces the verdict on an item by the verdict on its supply.

@@ -41,7 +41,7 @@ var arrows = map[string][]string{
 	"internal/pasted":              {},
 	"internal/words":               {},
 	"internal/calendar":            {},
-	"internal/itemwords":           {"internal/words", "license"},
+	"internal/itemwords":           {"internal/quota", "internal/words", "license"},
 	"internal/hashcost":            {},
 	"internal/testing/grafana":     {},
 	"internal/testing/links":       {},
