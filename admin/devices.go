@@ -103,13 +103,17 @@ type Stream struct {
 // grant counts as a seat. A device that came through several projects has a
 // place for each, and holds its seat on one of them.
 type Seat struct {
-	Item        string    `json:"item"`                // the item, as LicenseId/ItemId
-	Project     string    `json:"project"`             // the project's id, such as 200001-100001
-	Held        bool      `json:"held"`                // the device holds the seat now
-	ActiveUntil time.Time `json:"activeUntil"`         // when the seat ends unless it is renewed
-	LastUse     time.Time `json:"lastUse,omitzero"`    // newest day that a report counted
-	Instances   uint32    `json:"instances,omitempty"` // how many instances it has, for concurrent-instance items
-	Machines    int       `json:"machines,omitempty"`  // on how many machines a user has the seat [USER-1]
+	Item        string    `json:"item"`        // the item, as LicenseId/ItemId
+	Project     string    `json:"project"`     // the project's id, such as 200001-100001
+	Held        bool      `json:"held"`        // the device holds the seat now
+	ActiveUntil time.Time `json:"activeUntil"` // when the seat ends unless it is renewed
+	// The beginning of the newest day with reported use; for a floating seat, of the newest slot (3 minutes).
+	LastUse time.Time `json:"lastUse,omitzero"`
+	// For how long a floating seat has been held without reported use, at most since the last restart or failover.
+	// Missing for other seats, for borrowed ones, and if the item has no reports.
+	IdleSeconds *int64 `json:"idleSeconds,omitempty"`
+	Instances   uint32 `json:"instances,omitempty"` // how many instances it has, for concurrent-instance items
+	Machines    int    `json:"machines,omitempty"`  // on how many machines a user has the seat [USER-1]
 	// Scans or pages that it may have used, and has time to report [SCAN-4].
 	SetAside    uint64 `json:"setAside,omitempty"`
 	NotReported uint64 `json:"notReported,omitempty"` // scans or pages that it had not reported when its grants ended
@@ -122,6 +126,9 @@ type Seat struct {
 	BorrowedUntil time.Time         `json:"borrowedUntil,omitzero"` // when the borrowing of the seat ends [BORROW-1]
 	LicensedUntil time.Time         `json:"licensedUntil,omitzero"` // when its device license ends [ALONE-2]
 }
+
+// IdleText says for how long the seat has been idle, or is "".
+func (s Seat) IdleText() string { return idleText(s.IdleSeconds) }
 
 // ClearedClones says how many devices are served again.
 type ClearedClones struct {
@@ -259,7 +266,7 @@ func deviceView(cat *catalog.Catalog, d *engine.DeviceView) Device {
 	}
 	for _, s := range d.Seats {
 		seat := Seat{
-			Held: s.Held, ActiveUntil: words.UnixTime(s.ActiveUntil),
+			Held: s.Held, ActiveUntil: words.UnixTime(s.ActiveUntil), IdleSeconds: s.IdleSeconds,
 			LastUse: words.UnixTime(s.LastUse), Instances: s.Instances, Released: s.Released, Freed: s.Freed,
 			SetAside: s.SetAside, NotReported: s.NotReported, Machines: s.Machines, Surplus: s.Surplus, Freeing: s.Freeing,
 			BorrowedUntil: words.UnixTime(s.Borrowed), LicensedUntil: words.UnixTime(s.Licensed),

@@ -16,6 +16,7 @@ import (
 	"muster/internal/web/rest"
 	"muster/internal/words"
 	"muster/license"
+	"muster/protocol"
 )
 
 // SeatHolders lists the holders of the seats of an item [PLAN-3].
@@ -52,13 +53,17 @@ type UnusedSeats struct {
 
 // SeatHolder is a device that holds a seat.
 type SeatHolder struct {
-	Device        license.UUID `json:"device"`                 // the client UUID of the device
-	Label         string       `json:"label,omitempty"`        // what people call the device
-	LastUse       time.Time    `json:"lastUse,omitzero"`       // newest day that a report counted
-	LastSeen      time.Time    `json:"lastSeen"`               // when it last contacted the server
-	BorrowedUntil time.Time    `json:"borrowedUntil,omitzero"` // when the borrowing of the seat ends
-	LicensedUntil time.Time    `json:"licensedUntil,omitzero"` // when its device license ends
-	Surplus       bool         `json:"surplus,omitempty"`      // the seat is beyond a limit, and is not renewed
+	Device license.UUID `json:"device"`          // the client UUID of the device
+	Label  string       `json:"label,omitempty"` // what people call the device
+	// The beginning of the newest day with reported use; for a floating seat, of the newest slot (3 minutes).
+	LastUse time.Time `json:"lastUse,omitzero"`
+	// For how long a floating seat has been held without reported use, at most since the last restart or failover.
+	// Missing for other seats, for borrowed ones, and if the item has no reports.
+	IdleSeconds   *int64    `json:"idleSeconds,omitempty"`
+	LastSeen      time.Time `json:"lastSeen"`               // when it last contacted the server
+	BorrowedUntil time.Time `json:"borrowedUntil,omitzero"` // when the borrowing of the seat ends
+	LicensedUntil time.Time `json:"licensedUntil,omitzero"` // when its device license ends
+	Surplus       bool      `json:"surplus,omitempty"`      // the seat is beyond a limit, and is not renewed
 	// An operator freed the seat, which is free when its grant ends.
 	Freed bool `json:"freed,omitempty"`
 	// What freeing the seat would do; missing if it can't be freed now.
@@ -126,13 +131,13 @@ func (h *holders) add(e *engine.Holder, item *catalog.Item, days []int, now int6
 	s := SeatHolder{
 		Device: e.UUID, LastUse: words.UnixTime(e.LastUse), LastSeen: words.UnixTime(e.LastSeen),
 		BorrowedUntil: words.UnixTime(e.Borrowed), LicensedUntil: words.UnixTime(e.Licensed),
-		Surplus: e.Surplus, Freed: e.Freed, Freeing: e.Freeing,
+		Surplus: e.Surplus, Freed: e.Freed, Freeing: e.Freeing, IdleSeconds: e.IdleSeconds,
 	}
 	switch {
 	case e.Borrowed != 0 || e.Licensed != 0: // it works without contact
 		s.unusedSince = now
 	case h.byUse:
-		s.unusedSince = max(e.LastUse, e.FirstSeen, item.Start) // no seat of it is older
+		s.unusedSince = max(e.LastUse, e.Taken, e.FirstSeen, item.Start) // no seat of it is older
 	default:
 		s.unusedSince = e.LastSeen
 	}
@@ -159,12 +164,31 @@ func (s *SeatHolder) unusedFor(days int, now int64) bool {
 	return !s.Freed && s.unusedSince <= now-int64(days)*calendar.DaySeconds
 }
 
+func (s *SeatHolder) idle() int64 {
+	if s.IdleSeconds == nil {
+		return 0
+	}
+	return *s.IdleSeconds
+}
+
+// idleText words the idle time of a seat, such as "idle for 9 minutes". It is "" for less than a slot, because a busy
+// application reports only once per slot.
+func idleText(seconds *int64) string {
+	if seconds == nil || *seconds < protocol.SlotSeconds {
+		return ""
+	}
+	return "idle for " + words.Length(*seconds-*seconds%60)
+}
+
+// IdleText says for how long the seat has been idle, or is "".
+func (s SeatHolder) IdleText() string { return idleText(s.IdleSeconds) }
+
 // sort leaves the surplus, and the seats that are unused the longest.
 func (h *holders) sort(most int) {
 	slices.SortStableFunc(h.longest, func(a, b SeatHolder) int {
 		switch {
 		case a.Surplus == b.Surplus:
-			return cmp.Compare(a.unusedSince, b.unusedSince)
+			return cmp.Or(cmp.Compare(b.idle(), a.idle()), cmp.Compare(a.unusedSince, b.unusedSince))
 		case a.Surplus:
 			return -1
 		}

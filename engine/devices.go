@@ -43,7 +43,8 @@ type SeatView struct {
 	Item            uint32 // ordinal
 	Project         uint32 // ordinal
 	ActiveUntil     int64  // unix seconds
-	LastUse         int64  // unix seconds, begin of the newest day that a report counted, 0: none
+	LastUse         int64  // unix seconds, begin of the newest day or slot that a report counted, 0: none
+	IdleSeconds     *int64 // of a held floating seat; nil: not known
 	Instances       uint32 // concurrent-instance, else 0
 	Machines        int    // of a user, on a held seat [USER-1]
 	Held            bool
@@ -210,7 +211,8 @@ func (c *Core) Device(uuid [16]byte) (*DeviceView, error) {
 			l := c.loans.at(at)
 			v.Seats = append(v.Seats, SeatView{
 				Item: s.item, Project: uint32(s.project), ActiveUntil: int64(s.activeUntil),
-				LastUse: int64(s.lastDay) * calendar.DaySeconds, Instances: s.instances(), Held: s.held(c.second),
+				LastUse: c.lastUse(at, s), IdleSeconds: seats.idleSeconds(at),
+				Instances: s.instances(), Held: s.held(c.second),
 				Machines: c.machinesOn(&seats, s.item),
 				Released: s.flags&(seatReleased|seatLeaving) != 0, Freed: c.isFreed(s),
 				Surplus: c.isSurplus(s), Freeing: c.freeingWayOf(at),
@@ -317,10 +319,12 @@ func (c *Core) DevicesSorted(by *DevicesBySeen) (list []DeviceView) {
 
 // Holder is a device that holds a seat on an item.
 type Holder struct {
-	UUID      [16]byte
-	FirstSeen int64 // unix seconds, the day's first
-	LastSeen  int64 // unix seconds, by any of its applications
-	LastUse   int64 // unix seconds, begin of the newest day that a report counted for the item, 0: none
+	UUID        [16]byte
+	FirstSeen   int64  // unix seconds, the day's first
+	LastSeen    int64  // unix seconds, by any of its applications
+	LastUse     int64  // unix seconds, begin of the newest day or slot that a report counted for the item, 0: none
+	Taken       int64  // unix seconds, of a floating seat; 0: not known
+	IdleSeconds *int64 // of a floating seat; nil: not known
 	// The ends of a loan and of a device license, in unix seconds; 0: none. With one, silence says nothing.
 	Borrowed, Licensed int64
 	Surplus, Freed     bool // the seat is not renewed
@@ -354,12 +358,7 @@ func (c *Core) Holders(item, from uint32, visit func(*Holder)) (next uint32) {
 			h.LastSeen = max(h.LastSeen, int64(d.lastSeen))
 			return true
 		})
-		seats.each(func(_ place, s *seat) bool { // also uses through other projects
-			if s.item == item {
-				h.LastUse = max(h.LastUse, int64(s.lastDay)*calendar.DaySeconds)
-			}
-			return true
-		})
+		h.LastUse, h.Taken, h.IdleSeconds = seats.lastUse(item), int64(seats.taken(item)), seats.idleSeconds(at)
 		visit(&h)
 	}
 	if end == c.deviceTable.Rows() {

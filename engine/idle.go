@@ -1,9 +1,11 @@
 package engine
 
 import (
+	"cmp"
 	"maps"
 
 	"muster/engine/catalog"
+	"muster/internal/calendar"
 	"muster/protocol"
 )
 
@@ -16,34 +18,101 @@ type seatKey struct {
 	item uint32
 }
 
-// idleWatch knows since when seats are held, in projects that take idle ones back. It is memory of the node that leads:
-// after a restart or a failover, the time starts again.
+// idleWatch knows since when floating seats are held. It is memory of the node that leads: after a restart or a
+// failover, the time starts again.
 type idleWatch struct {
-	since map[seatKey]uint32 // unix seconds
-	kept  int                // entries after the last sweep
+	seats map[seatKey]watchedSeat
+	began uint32 // unix second of the first check-in for a floating seat
+}
+
+// watchedSeat has unix seconds.
+type watchedSeat struct {
+	taken uint32 // 0: before the watch began
+	ruled uint32 // since when it is renewed only in projects that take idle seats back; 0: it is not
 }
 
 // watchIdle notes a granted check-in.
 func (c *Core) watchIdle(p *catalog.Project, m match, uuid [16]byte) {
 	w, key := &c.idle, seatKey{uuid, m.item.Ordinal}
-	if p.IdleSeconds == 0 || !m.item.ChargeWay.BySlot() {
-		delete(w.since, key)
+	if !m.item.ChargeWay.BySlot() {
 		return
 	}
-	if q := c.queues.of(key.item); q != nil {
+	if w.seats == nil {
+		w.seats, w.began = map[seatKey]watchedSeat{}, c.second
+	}
+	watched, known := w.seats[key]
+	if !known {
+		c.forgetEndedSeats()
+	}
+	if !m.holds {
+		watched = watchedSeat{taken: c.second}
+	}
+	watched.ruled = cmp.Or(watched.ruled, c.second)
+	if p.IdleSeconds == 0 {
+		watched.ruled = 0
+	} else if q := c.queues.of(key.item); q != nil {
 		delete(q.ending, uuid)
 	}
-	if _, known := w.since[key]; known && m.holds {
-		return
+	w.seats[key] = watched
+}
+
+// idleSample is how many random entries of the watch are checked for each new one. This keeps the ended seats at about
+// a third of the entries, without a sweep that would hold up the decider.
+const idleSample = 3
+
+func (c *Core) forgetEndedSeats() {
+	checked := 0
+	for key := range c.idle.seats {
+		if !c.holds(key) {
+			delete(c.idle.seats, key)
+		}
+		checked++
+		if checked == idleSample {
+			return
+		}
 	}
-	if w.since == nil {
-		w.since = map[seatKey]uint32{}
+}
+
+// lastUse is the unix second at which the newest counted slot of a place begins. Without slots it is the beginning of
+// the newest counted day, and 0 without any use.
+func (c *Core) lastUse(at place, st *seat) int64 {
+	slot := min(c.lastSlot(at, st.item), c.slot()) // a device's clock may be ahead
+	if slot == 0 {
+		return int64(st.lastDay) * calendar.DaySeconds
 	}
-	if len(w.since) > 2*w.kept {
-		maps.DeleteFunc(w.since, func(key seatKey, _ uint32) bool { return !c.holds(key) })
-		w.kept = len(w.since)
+	return int64(slot) * protocol.SlotSeconds
+}
+
+// lastUse is the newest use of an item through any project.
+func (s *clientSeats) lastUse(item uint32) (last int64) {
+	s.each(func(at place, st *seat) bool {
+		if st.item == item {
+			last = max(last, s.core.lastUse(at, st))
+		}
+		return true
+	})
+	return last
+}
+
+// idleSeconds is for how long the seat in a place is known to be held without reported use. It is nil unless the seat
+// is floating and held, and where silence means nothing: for a lent seat, and for an item without any reports.
+func (s *clientSeats) idleSeconds(at place) *int64 {
+	c, st := s.core, s.core.seatAt(at)
+	item := c.catalog.ItemAt(st.item)
+	if item == nil || !item.ChargeWay.BySlot() || !st.held(c.second) {
+		return nil
 	}
-	w.since[key] = c.second
+	if c.loans.at(at) != (loan{}) || item.Usage.Reports.Load() == 0 {
+		return nil
+	}
+	taken := cmp.Or(s.taken(st.item), c.idle.began, c.second)
+	since := max(int64(taken), s.lastUse(st.item)+protocol.SlotSeconds)
+	return new(max(0, c.now-since))
+}
+
+// taken is the unix second at which the client took its floating seat, 0 if that is not known.
+func (s *clientSeats) taken(item uint32) uint32 {
+	return s.core.idle.seats[seatKey{s.cl.row.uuid, item}].taken
 }
 
 func (c *Core) holds(key seatKey) bool {
@@ -55,9 +124,9 @@ func (c *Core) holds(key seatKey) bool {
 // yieldsSeat says whether a held seat goes to a waiter instead of being renewed.
 func (c *Core) yieldsSeat(p *catalog.Project, item *catalog.Item, uuid [16]byte) bool {
 	q, key := c.queues.of(item.Ordinal), seatKey{uuid, item.Ordinal}
-	since, watched := c.idle.since[key]
+	since := c.idle.seats[key].ruled
 	from := c.now - p.IdleSeconds
-	if q == nil || p.IdleSeconds == 0 || !watched || int64(since) > from || c.usedSince(key, Slot.At(from)) {
+	if q == nil || p.IdleSeconds == 0 || since == 0 || int64(since) > from || c.usedSince(key, Slot.At(from)) {
 		return false
 	}
 	c.offerSeats()

@@ -59,3 +59,50 @@ func TestIdleSeatStaysWhileNobodyWaits(t *testing.T) { // [USER-3]
 		b.tick(2 * time.Minute)
 	}
 }
+
+func (d *unit) wantIdle(least, most time.Duration) {
+	d.b.t.Helper()
+	v, err := d.b.core.Device(d.uuid)
+	if err != nil || v.Seats[0].IdleSeconds == nil {
+		d.b.t.Fatalf("no idle time in %+v: %v", v, err)
+	}
+	if got := time.Duration(*v.Seats[0].IdleSeconds) * time.Second; got < least || got > most {
+		d.b.t.Errorf("idle for %v, want %v to %v", got, least, most)
+	}
+}
+
+func TestIdleTime(t *testing.T) {
+	b := newBed(t)
+	p := b.imported("1", []string{"ChargeWay", "concurrent-device", "Quota", "3"})
+	busy, idle := b.device(p), b.device(p)
+	for range 4 { // days, so that rows are packed
+		for minute := range 20 {
+			busy.mustCheckIn()
+			idle.mustCheckIn()
+			busy.report(1)
+			if minute == 5 {
+				idle.wantIdle(5*time.Minute, 5*time.Minute) // since it took the seat, not since yesterday
+				idle.report(1)
+			}
+			b.tick(time.Minute)
+		}
+		busy.wantIdle(0, time.Minute)
+		idle.wantIdle(12*time.Minute, 15*time.Minute)
+		b.tick(24 * time.Hour)
+	}
+	idle.mustCheckIn()
+	b.core.idle = idleWatch{} // as after a restart
+	idle.wantIdle(0, 0)
+}
+
+func TestIdleWatchForgetsEndedSeats(t *testing.T) {
+	b := newBed(t)
+	p := b.imported("1", []string{"ChargeWay", "concurrent-device", "Quota", "1", "OveruseBudget", "0"})
+	for range 20 {
+		b.device(p).mustCheckIn()
+		b.tick(time.Hour)
+	}
+	if n := len(b.core.idle.seats); n != 1 {
+		t.Errorf("%d seats are watched, want 1", n)
+	}
+}

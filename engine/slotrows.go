@@ -35,6 +35,19 @@ func (c *Core) usedInSlot(at place, item, slot uint32) bool {
 	return c.usedIn(at, item, slotRun{slot, slot + 1})
 }
 
+// lastSlot is the newest slot in which a place on an item was counted, 0 if none is remembered.
+func (c *Core) lastSlot(at place, item uint32) (last uint32) {
+	for _, r := range c.slotIndex.of(at) {
+		if r.covered().to <= last {
+			break
+		}
+		if r.item == item {
+			last = max(last, r.last())
+		}
+	}
+	return last
+}
+
 // bitmapOf finds the bitmap of a seat for a bucket, or begins it.
 func (c *Core) bitmapOf(owner place, item, bucket uint32) uint32 {
 	for n, r := range c.slotIndex.of(owner) {
@@ -130,6 +143,23 @@ func (r *slotRow) hasAny(slots slotRun) bool {
 		}
 	}
 	return false
+}
+
+// last is the row's newest counted slot, 0 if it has none.
+func (r *slotRow) last() uint32 {
+	if r.span > 0 {
+		var room [runsPerRow]slotRun
+		if runs := r.appendRuns(room[:0]); len(runs) > 0 {
+			return runs[len(runs)-1].to - 1
+		}
+		return 0
+	}
+	for i, word := range slices.Backward(r.bits[:]) {
+		if word != 0 {
+			return r.covered().from + uint32(64*i+bits.Len64(word)-1)
+		}
+	}
+	return 0
 }
 
 func (a slotRun) overlaps(b slotRun) bool { return a.from < b.to && b.from < a.to }

@@ -9,6 +9,7 @@ import (
 
 	"muster/admin"
 	"muster/engine"
+	"muster/internal/calendar"
 	"muster/internal/remote"
 	"muster/internal/words"
 	"muster/license"
@@ -97,7 +98,7 @@ func showDevice(t *table, d *admin.Device) {
 	t.line("")
 	t.row("SEAT ON", "STATE", "PROJECT", "ACTIVE UNTIL", "LAST USE")
 	for _, s := range d.Seats {
-		t.row(s.Item, seatState(&s), s.Project, s.ActiveUntil, s.LastUse)
+		t.row(s.Item, seatState(&s), s.Project, s.ActiveUntil, lastUse(s.LastUse))
 		if s.Held && s.Freed && s.Freeing == engine.FreeingCounted {
 			t.line("  to have it free now, free it once more; that counts against FreeCap")
 		}
@@ -108,6 +109,14 @@ func showDevice(t *table, d *admin.Device) {
 			t.line("  %d set aside, %d not reported", s.SetAside, s.NotReported)
 		}
 	}
+}
+
+// lastUse leaves out the time of day where only the day is known.
+func lastUse(at time.Time) string {
+	if !at.IsZero() && at.Unix()%calendar.DaySeconds == 0 {
+		return at.UTC().Format(time.DateOnly)
+	}
+	return cellText(at)
 }
 
 func streamState(s *admin.Stream) []string {
@@ -133,6 +142,8 @@ func seatState(s *admin.Seat) string {
 		return "device license"
 	case !s.BorrowedUntil.IsZero():
 		return "borrowed"
+	case s.IdleText() != "":
+		return "held, " + s.IdleText()
 	case s.Held:
 		return "held"
 	case s.Freed:

@@ -82,8 +82,9 @@ func (a *connection) seatsCommand() *cobra.Command {
 			t.line("")
 			t.row("DEVICE", "LABEL", "LAST USE", "LAST CONTACT", "STATE")
 			for _, h := range seats.Longest {
-				t.row(h.Device, h.Label, h.LastUse, h.LastSeen, seatState(&admin.Seat{
+				t.row(h.Device, h.Label, lastUse(h.LastUse), h.LastSeen, seatState(&admin.Seat{
 					Held: true, Freed: h.Freed, Surplus: h.Surplus, BorrowedUntil: h.BorrowedUntil, LicensedUntil: h.LicensedUntil,
+					IdleSeconds: h.IdleSeconds,
 				}))
 			}
 		})
