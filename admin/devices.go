@@ -103,9 +103,11 @@ type Stream struct {
 // grant counts as a seat. A device that came through several projects has a
 // place for each, and holds its seat on one of them.
 type Seat struct {
-	Item        string    `json:"item"`        // the item, as LicenseId/ItemId
-	Project     string    `json:"project"`     // the project's id, such as 200001-100001
-	Held        bool      `json:"held"`        // the device holds the seat now
+	Item    string `json:"item"`    // the item, as LicenseId/ItemId
+	Project string `json:"project"` // the project's id, such as 200001-100001
+	Held    bool   `json:"held"`    // the device holds the seat now, or has a valid grant
+	// The item has no seats, because it is charged by use or by domain. There is nothing to free.
+	GrantOnly   bool      `json:"grantOnly,omitempty"`
 	ActiveUntil time.Time `json:"activeUntil"` // when the seat ends unless it is renewed
 	// The beginning of the newest day with reported use; for a floating seat, of the newest slot (3 minutes).
 	LastUse time.Time `json:"lastUse,omitzero"`
@@ -275,7 +277,7 @@ func deviceView(cat *catalog.Catalog, d *engine.DeviceView) Device {
 			seat.Project = p.ID
 		}
 		if i := numbered(cat.Items, s.Item); i != nil {
-			seat.Item = i.Name()
+			seat.Item, seat.GrantOnly = i.Name(), !i.TakesSeats()
 		}
 		view.Seats = append(view.Seats, seat)
 	}

@@ -41,20 +41,21 @@ func (a *deviceAPI) findDevices(r *http.Request) (DevicePage, error) {
 		return DevicePage{}, err
 	}
 	answer := DevicePage{Devices: []Device{}}
-	switch order := r.URL.Query().Get("sort"); order {
+	switch order := engine.DeviceOrder(r.URL.Query().Get("sort")); order {
 	case "":
-	case "oldest", "newest":
+	case engine.OldestFirst, engine.NewestFirst, engine.ByName:
 		if after != 0 {
 			return DevicePage{}, web.BadParameter("after", r.URL.Query().Get("after"), "nothing, with sort: the first ones are answered alone")
 		}
-		if err := a.sortDevices(r, filter, &engine.DevicesBySeen{Newest: order == "newest", Limit: int(limit)}, func(d *engine.DeviceView) {
+		first := &engine.FirstDevices{Order: order, Limit: int(limit)}
+		if err := a.sortDevices(r, filter, first, func(d *engine.DeviceView) {
 			answer.Devices = append(answer.Devices, deviceView(cat, d))
 		}); err != nil {
 			return DevicePage{}, err
 		}
 		return answer, nil
 	default:
-		return DevicePage{}, web.BadParameter("sort", order, "oldest or newest, by when they were seen last")
+		return DevicePage{}, web.BadParameter("sort", string(order), "name, or oldest or newest by last contact")
 	}
 	answer.Next, err = a.eachFound(r, filter, after, int(limit), func(_ *engine.Core, d *engine.DeviceView) error {
 		answer.Devices = append(answer.Devices, deviceView(cat, d))
@@ -66,8 +67,10 @@ func (a *deviceAPI) findDevices(r *http.Request) (DevicePage, error) {
 	return answer, nil
 }
 
-// sortDevices calls do with the devices that were seen last, or not for the longest time, in that order.
-func (a *deviceAPI) sortDevices(r *http.Request, f *engine.DeviceFilter, by *engine.DevicesBySeen, do func(*engine.DeviceView)) error {
+// sortDevices calls do with the first devices in an order.
+func (a *deviceAPI) sortDevices(
+	r *http.Request, f *engine.DeviceFilter, by *engine.FirstDevices, do func(*engine.DeviceView),
+) error {
 	for next := uint32(0); ; {
 		err := a.Do(r.Context(), func(c *engine.Core) error {
 			if next = c.SortDevices(f, next, by); next == 0 {
@@ -86,7 +89,7 @@ func (a *deviceAPI) sortDevices(r *http.Request, f *engine.DeviceFilter, by *eng
 // DeviceCounts is the answer to GET device-counts: what the list of devices finds in each state.
 type DeviceCounts struct {
 	Devices uint64 `json:"devices"` // how many devices match the filter
-	Held    uint64 `json:"held"`    // how many matching devices hold a seat
+	Held    uint64 `json:"held"`    // how many matching devices have a seat or a valid grant
 	Blocked uint64 `json:"blocked"` // how many matching devices are blocked
 	Clones  uint64 `json:"clones"`  // how many matching devices were detected as copies
 	Offline uint64 `json:"offline"` // how many matching devices have a borrowed seat or a device license

@@ -68,7 +68,7 @@ var (
 var devicesQuery = deviceFilterQuery.With(
 	rest.Param("state", "Only devices in this state: held, surplus, offline (with a borrowed seat or a device "+
 		"license), blocked or clone."),
-	rest.Param("sort", "The order by last contact: oldest or newest. A sorted list has only one page."),
+	rest.Param("sort", "The order: name, or oldest or newest by last contact. A sorted list has only one page."),
 	rest.After, rest.Limit(devicesPage, devicesPageMax),
 )
 

@@ -259,17 +259,53 @@ func (c *Core) ClearClone(uuid [16]byte) error {
 
 func (s *state) day() uint32 { return uint32(s.now / calendar.DaySeconds) }
 
-// DevicesBySeen collects the devices that were seen last, or not for the longest time.
-type DevicesBySeen struct {
-	Newest bool
-	Limit  int
-	rows   []seenRow
+// DeviceOrder is an order of devices. The API has these names.
+type DeviceOrder string
+
+// The orders.
+const (
+	OldestFirst DeviceOrder = "oldest" // by last contact
+	NewestFirst DeviceOrder = "newest"
+	ByName      DeviceOrder = "name" // in any case; devices without a name come last
+)
+
+// FirstDevices collects the first devices in an order.
+type FirstDevices struct {
+	Order DeviceOrder
+	Limit int
+	rows  []sortedRow
+	full  bool // the first Limit rows are sorted
 }
 
-type seenRow struct{ primary, seen uint32 }
+// sortedRow is ordered by rank, name and primary row.
+type sortedRow struct {
+	rank    int64
+	name    string
+	primary uint32
+}
+
+func (a sortedRow) compare(b sortedRow) int {
+	return cmp.Or(cmp.Compare(a.rank, b.rank), strings.Compare(a.name, b.name), cmp.Compare(a.primary, b.primary))
+}
+
+func (c *Core) sortedRow(cl client, order DeviceOrder) sortedRow {
+	row := sortedRow{primary: cl.primary}
+	switch order {
+	case OldestFirst:
+		row.rank = int64(c.lastSeen(cl))
+	case NewestFirst:
+		row.rank = -int64(c.lastSeen(cl))
+	case ByName:
+		row.name = strings.ToLower(cmp.Or(c.label(cl.primary), c.ownLabel(cl.primary)))
+		if row.name == "" {
+			row.rank = 1
+		}
+	}
+	return row
+}
 
 // SortDevices adds devices that fit a filter, from a row on, in steps like [Core.FindDevices].
-func (c *Core) SortDevices(f *DeviceFilter, from uint32, by *DevicesBySeen) (next uint32) {
+func (c *Core) SortDevices(f *DeviceFilter, from uint32, by *FirstDevices) (next uint32) {
 	for n := from; n < c.deviceTable.Rows(); n++ {
 		if n-from == deviceScanRows {
 			return n
@@ -278,10 +314,7 @@ func (c *Core) SortDevices(f *DeviceFilter, from uint32, by *DevicesBySeen) (nex
 		if cl.row.flags&flagSecondary != 0 || !c.fits(f, cl) {
 			continue
 		}
-		by.rows = append(by.rows, seenRow{n, c.lastSeen(cl)})
-		if len(by.rows) >= 2*by.Limit {
-			by.cut()
-		}
+		by.add(c.sortedRow(cl, by.Order))
 	}
 	by.cut()
 	return 0
@@ -296,19 +329,25 @@ func (c *Core) lastSeen(cl client) (seen uint32) {
 	return seen
 }
 
+func (by *FirstDevices) add(row sortedRow) {
+	if by.full && row.compare(by.rows[by.Limit-1]) > 0 {
+		return
+	}
+	by.rows = append(by.rows, row)
+	if len(by.rows) >= 2*by.Limit {
+		by.cut()
+	}
+}
+
 // cut leaves those that come first.
-func (by *DevicesBySeen) cut() {
-	slices.SortStableFunc(by.rows, func(a, b seenRow) int {
-		if by.Newest {
-			a, b = b, a
-		}
-		return cmp.Compare(a.seen, b.seen)
-	})
+func (by *FirstDevices) cut() {
+	slices.SortFunc(by.rows, sortedRow.compare)
 	by.rows = by.rows[:min(len(by.rows), by.Limit)]
+	by.full = by.Limit > 0 && len(by.rows) == by.Limit
 }
 
 // DevicesSorted are the devices that were collected, in order.
-func (c *Core) DevicesSorted(by *DevicesBySeen) (list []DeviceView) {
+func (c *Core) DevicesSorted(by *FirstDevices) (list []DeviceView) {
 	for _, r := range by.rows {
 		if v, err := c.Device(c.device(r.primary).uuid); err == nil { // else its place went to another one meanwhile
 			list = append(list, *v)

@@ -495,11 +495,11 @@ func TestFindDevices(t *testing.T) { // [OPS-1]
 			}
 		}
 	}
-	for newest, first := range map[bool]byte{false: 0, true: 39} {
-		by := DevicesBySeen{Newest: newest, Limit: 3}
+	for order, first := range map[DeviceOrder]byte{OldestFirst: 0, NewestFirst: 39} {
+		by := FirstDevices{Order: order, Limit: 3}
 		b.core.SortDevices(&DeviceFilter{}, 0, &by)
 		if list := b.core.DevicesSorted(&by); len(list) != 3 || list[0].UUID != [16]byte{0xAB, first} {
-			t.Errorf("newest first: %v, got %+v", newest, list)
+			t.Errorf("%s first: got %+v", order, list)
 		}
 	}
 	var counts DeviceCounts

@@ -163,11 +163,13 @@ func deviceRowOf(d admin.Device) deviceRow {
 			row.Held = append(row.Held, s)
 		}
 	}
-	if len(row.Held) > 0 {
+	if slices.ContainsFunc(row.Held, func(s admin.Seat) bool { return !s.GrantOnly }) {
 		row.Badges = append(row.Badges, badge{"good", "holds a seat"})
+	} else if len(row.Held) > 0 {
+		row.Badges = append(row.Badges, badge{"good", "has a grant"})
 	}
 	if len(row.Badges) == 0 {
-		row.Badges = []badge{{"idle", "no seat"}}
+		row.Badges = []badge{{"idle", "no seat or grant"}}
 	}
 	return row
 }
@@ -353,8 +355,11 @@ type tab struct {
 
 // Tabs lead to the same search in all states.
 func (s *deviceSearch) Tabs() []tab {
-	tabs := []tab{{State: "", Title: "All"}, {State: "held", Title: "Hold a seat"}, {State: "refused", Title: "Refused"}, {State: "blocked", Title: "Blocked"}, {State: "clone", Title: "Copies"},
-		{State: "offline", Title: "Borrowed or by hand"}}
+	tabs := []tab{
+		{State: "", Title: "All"}, {State: "held", Title: "Seat or grant"}, {State: "refused", Title: "Refused"},
+		{State: "blocked", Title: "Blocked"}, {State: "clone", Title: "Copies"},
+		{State: "offline", Title: "Borrowed or by hand"},
+	}
 	for i := range tabs {
 		tabs[i].Query, tabs[i].Here = s.query(tabs[i].State), tabs[i].State == s.State
 	}

@@ -30,7 +30,7 @@ func TestDevices(t *testing.T) {
 	for i := range byte(60) {
 		b.uses(project, license.Scan, 100+i, 0)
 	}
-	v.page("/device-tabs?project="+project).has("Hold a seat <span class=\"tab-count\">63<", "Refused <span class=\"tab-count\">1<", "Blocked <span class=\"tab-count\">0<")
+	v.page("/device-tabs?project="+project).has("Seat or grant <span class=\"tab-count\">63<", "Refused <span class=\"tab-count\">1<", "Blocked <span class=\"tab-count\">0<")
 	g = v.page("/devices")
 	g.has(`href="devices?after=`, `hx-get="device-tabs"`)
 	g.lacks(deviceName(159))
@@ -85,7 +85,7 @@ func TestDevice(t *testing.T) { // [DEV-4] [DEV-5]
 	b, _ := stocked(t)
 	v := b.as(access.RoleAdmin)
 	path := "/devices/" + deviceName(2)
-	v.page(path).has("1001/device-yearly", "held", "23 Nov 2027, 12:00:00", "in order", "authorized")
+	v.page(path).has("1001/device-yearly", "held", "23 Nov 2027, 12:00:00", "normal", "authorized")
 	v.done(path+"/label", "label", "Gate 3").has("The label is saved", "<h1>Gate 3</h1>")
 	v.page("/devices?search=gate").has("Gate 3", deviceName(2))
 	v.done(path+"/block").has("gets error 161", "blocked", "Unblock")

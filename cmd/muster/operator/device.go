@@ -91,12 +91,12 @@ func showDevice(t *table, d *admin.Device) {
 	}
 	t.row("blocked", d.Blocked)
 	t.line("")
-	t.row("STREAM", "PROJECT", "FIRST SEEN", "LAST SEEN", "CHANGES", "STATE")
+	t.row("APPLICATION", "PROJECT", "FIRST SEEN", "LAST SEEN", "REQUESTS", "STATE")
 	for _, s := range d.Streams {
 		t.row(s.Number, s.Project, s.FirstSeen.UTC().Format(time.DateOnly), s.LastSeen, s.Changes, streamState(&s))
 	}
 	t.line("")
-	t.row("SEAT ON", "STATE", "PROJECT", "ACTIVE UNTIL", "LAST USE")
+	t.row("ITEM", "STATE", "PROJECT", "ACTIVE UNTIL", "LAST USE")
 	for _, s := range d.Seats {
 		t.row(s.Item, seatState(&s), s.Project, s.ActiveUntil, lastUse(s.LastUse))
 		if s.Held && s.Freed && s.Freeing == engine.FreeingCounted {
@@ -142,6 +142,8 @@ func seatState(s *admin.Seat) string {
 		return "device license"
 	case !s.BorrowedUntil.IsZero():
 		return "borrowed"
+	case s.Held && s.GrantOnly:
+		return "granted"
 	case s.IdleText() != "":
 		return "held, " + s.IdleText()
 	case s.Held:
@@ -163,8 +165,9 @@ func (a *connection) findDevicesCommand() *cobra.Command {
 				return err
 			}
 		}
-		return showAnswer(s, http.MethodGet, remote.Path("devices")+remote.Query(s.cmd.Flags(), "search", "project", "item", "state", "after", "limit"), nil, func(t *table, page *admin.DevicePage) {
-			t.row("DEVICE", "LABEL", "BLOCKED", "APPLICATIONS", "SEATS ON")
+		query := remote.Query(s.cmd.Flags(), "search", "project", "item", "state", "sort", "after", "limit")
+		return showAnswer(s, http.MethodGet, remote.Path("devices")+query, nil, func(t *table, page *admin.DevicePage) {
+			t.row("DEVICE", "LABEL", "BLOCKED", "APPLICATIONS", "ITEMS")
 			for _, d := range page.Devices {
 				var held []string
 				for _, seat := range d.Seats {
@@ -181,6 +184,10 @@ func (a *connection) findDevicesCommand() *cobra.Command {
 			if page.Next > 0 {
 				t.line("more: --after %d", page.Next)
 			}
+			limit, _ := s.cmd.Flags().GetUint64("limit")
+			if s.cmd.Flags().Changed("sort") && uint64(len(page.Devices)) == limit {
+				t.line("these are the first %d: raise --limit, or narrow the search", limit)
+			}
 		})
 	})
 	cmd.Aliases = []string{"list"}
@@ -188,7 +195,9 @@ func (a *connection) findDevicesCommand() *cobra.Command {
 	f.String("search", "", "a part of the label, or the first characters of the client UUID")
 	f.String("project", "", "only devices that used this project")
 	f.String("item", "", "only devices that have or had a seat on this item, LicenseId/ItemId")
-	f.String("state", "", "held (has a seat now), surplus (its seat is over a limit), offline (has borrowed it, or has a device license), blocked or clone")
+	f.String("state", "", "held (has a seat or a grant now), surplus (its seat is over a limit), "+
+		"offline (has borrowed it, or has a device license), blocked or clone")
+	f.String("sort", "", "name, or oldest or newest by last contact; shows only the first devices, up to --limit")
 	f.Uint32("after", 0, "continue after this number, from the end of the previous list")
 	f.Uint64("limit", 50, "maximum number of devices")
 	return cmd
