@@ -56,15 +56,14 @@ func TestOrderOfItems(t *testing.T) {
 	}
 }
 
-// A page that shows one project's numbers lists no items of the others.
+// A page that shows one project's numbers says so.
 func TestStatisticsOfOneProject(t *testing.T) {
 	b, _ := gates(t)
 	b.call("POST", "projects", admin.NewProject{Name: "Yard"}, nil)
 	v := b.as(access.RoleViewer)
-	v.page("/statistics").has(`id="by-item"`)
+	v.page("/statistics").lacks(`id="narrowed"`)
 	g := v.page("/statistics?measure=devices")
 	g.has(`id="narrowed"`)
-	g.lacks(`id="by-item"`)
 }
 
 // The page drops a project that it chose itself as soon as it needs none. The user's own choice stays.

@@ -34,9 +34,8 @@ type statisticsPage struct {
 	Asked    statisticsQuery
 	Projects []admin.Project
 	Items    []itemRow
-	Uses     []itemUse   // by item, while neither an item nor a project is chosen
-	Pages    pages.Pager // of Uses
-	NotKnown bool        // some days are
+	Unlisted bool // some uses have no module
+	NotKnown bool // some days are
 	Tiles    []tile
 	Chart    *pages.Chart
 	Columns  []string
@@ -107,11 +106,6 @@ func showStatistics(x *pageRequest) error {
 		return err
 	}
 	data.scope()
-	if data.Asked.Item == "" && data.Asked.Project == "" {
-		if data.Uses, data.Pages, err = itemUses(x, data.Items); err != nil {
-			return err
-		}
-	}
 	if len(data.Projects) == 0 {
 		return x.Show("statistics", "Statistics", &data)
 	}
@@ -176,6 +170,7 @@ func (d *statisticsPage) read(x *pageRequest) (*admin.Statistics, error) {
 func (d *statisticsPage) fill(x *pageRequest, s *admin.Statistics) {
 	zone := s.Location()
 	d.Chart, d.NotKnown = x.chartOf(s), s.NotKnown != nil
+	d.Unlisted = s.HasUnlistedModules()
 	if d.Chart != nil && s.Measure == "devices" {
 		d.Chart.Kind = "line"
 	}
@@ -203,6 +198,18 @@ func (d *statisticsPage) fill(x *pageRequest, s *admin.Statistics) {
 		}
 		d.Rows = append(d.Rows, row)
 	}
+}
+
+// CountsReporters says whether the chart leaves out devices that reported no use.
+func (d *statisticsPage) CountsReporters() bool {
+	return d.Asked.Measure == "devices" && !d.Asked.Accumulated
+}
+
+// Concurrency is the address of the concurrent use in the same period, project and item.
+func (d *statisticsPage) Concurrency() string {
+	a := &d.Asked
+	return "statistics" + pages.Query("measure", "concurrency", "project", a.Project, "item", a.Item,
+		"days", a.Days, "from", a.From, "to", a.To)
 }
 
 // DaysOf names the time zone of the days.
@@ -250,7 +257,7 @@ func (d *statisticsPage) tiles(x *pageRequest, s *admin.Statistics) error {
 		add("Busiest day", most, when)
 		add("All time", words.Number(allOf(ever.Uses)), "since the first import")
 	case "devices":
-		name := "Busiest day"
+		name := "Most devices reporting in a day"
 		if d.Asked.Accumulated {
 			name = "Most new devices in a day"
 		}

@@ -127,23 +127,13 @@ func TestDay(t *testing.T) { // [STAT-1] [STAT-4]
 	}
 }
 
-// The page begins with a row for each item, whose link opens its chart.
-func TestStatisticsByItem(t *testing.T) {
+func TestStatisticsSayWhatTheyCount(t *testing.T) {
 	b := newBed(t)
-	project := b.imported("scan", "device-yearly")
-	b.uses(project, license.Scan, 1, 30)
-	b.Time = b.Time.AddDate(0, 1, 0)
-	b.uses(project, license.Scan, 1, 1004)
-	b.uses(project, license.DeviceYearly, 3, 4)
+	project := b.imported("scan", "concurrent-device")
+	b.uses(project, license.ConcurrentDevice, 1, 0)
+	b.Time = b.Time.AddDate(0, 0, 1)
 	v := b.as(access.RoleViewer)
-	g := v.page("/statistics")
-	_, table, _ := strings.Cut(g.body, `id="by-item"`)
-	table, _, _ = strings.Cut(table, "</section>")
-	scan := regexp.MustCompile(`(?s)href="(statistics\?[^"]*item=1001%2Fscan[^"]*)".*?>1,004<.*?>30<.*?>0<`).FindStringSubmatch(table)
-	if scan == nil || !strings.Contains(table, "measure=concurrency") {
-		t.Fatalf("no row with 1,004 scans this month and 30 in the last: %s", table)
-	}
-	if page := v.page("/" + html.UnescapeString(scan[1])); strings.Contains(page.body, `id="by-item"`) || chartOn(t, page).Kind != "bars" {
-		t.Error("the row's link does not open the chart of its item")
-	}
+	g := v.page("/statistics?measure=devices&days=7&item=1001/concurrent-device")
+	g.has("the days for which it reported use", "measure=concurrency")
+	g.lacks("No usage", `id="unlisted"`)
 }

@@ -57,7 +57,7 @@ func TestPagesOfManyCustomers(t *testing.T) {
 			"/items/all/all":         "And 501 more",
 			"/projects?item=all/all": "1 to 100 of 521",
 			"/report?period=term":    "after=200",
-			"/statistics":            "1 to 25 of 521",
+			"/statistics":            "In this period",
 
 			"/devices?item=L519/device-yearly": `value="L519/device-yearly" selected`,
 			"/projects?item=L7/device-yearly":  "1 project found",

@@ -46,10 +46,12 @@ func (s *Statistics) Known(i int) bool {
 // DataLine is one line of a statistic.
 type DataLine struct {
 	// The module for uses, the error code for denials, the item for a project's concurrency, and otherwise the measure.
+	// Only the modules that a license lists are counted separately; all other uses are under "(none)".
 	Name   string   `json:"name"`
 	Text   string   `json:"text,omitempty"` // what the error code means
 	Values []uint64 `json:"values"`         // one count for each entry of times
-	// Total is the sum of the values, or the highest one if they are peaks.
+	// Total is the sum of the values, or the highest one if they are peaks. For the measure devices, a device counts
+	// once for each day on which it reported use, so the sum is not a number of distinct devices.
 	Total uint64 `json:"total"`
 	// A permanent number of the module, code or item, so that all charts can give it the same color.
 	Number uint32 `json:"number,omitempty"`
@@ -279,6 +281,11 @@ func codeText(code engine.Code) string {
 
 // noModule names uses that were reported for no module in particular.
 const noModule = "(none)"
+
+// HasUnlistedModules says whether some uses were counted without a module.
+func (s *Statistics) HasUnlistedModules() bool {
+	return slices.ContainsFunc(s.Series, func(line DataLine) bool { return line.Name == noModule })
+}
 
 func moduleName(cat *catalog.Catalog, ordinal uint16) string {
 	if ordinal == 0 || int(ordinal) >= len(cat.Modules) {

@@ -31,7 +31,7 @@ var itemFlags = []fieldFlag{
 	{"versions", "Versions", "major versions, such as 10,11 (default: any)"},
 	{"edition", "Edition", "edition (default: any)"},
 	{"deployment", "Deployment", "browser, mobile, server, desktop or embedded (default: any)"},
-	{"modules", "Modules", "modules, such as 1D,QR (default: all)"},
+	{"modules", "Modules", "modules, such as 1D,QR; only listed ones are counted separately (default: all are allowed)"},
 	{"charge-way", "ChargeWay", "scan, page, device-yearly, device-quarterly, device-monthly, device-daily, concurrent-device, server, domain or concurrent-instance"},
 	{"quota", "Quota", "quota, in the unit of the charge way"},
 	{"start", "Start", "first day or moment (default: now)"},

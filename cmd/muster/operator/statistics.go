@@ -38,7 +38,10 @@ func (a *connection) statisticsCommand() *cobra.Command {
 		if s.wantsFile() {
 			return s.printed(path)
 		}
-		return showAnswer(s, http.MethodGet, path, nil, showStatistics)
+		return showAnswer(s, http.MethodGet, path, nil, func(t *table, v *admin.Statistics) {
+			s.lines(statisticsNotes(v))
+			showStatistics(t, v)
+		})
 	})
 	f := cmd.Flags()
 	f.String("measure", "uses", "uses (scans or pages), devices, new-devices, concurrency, authorizations or denials")
@@ -73,9 +76,8 @@ func showStatistics(t *table, v *admin.Statistics) {
 		zone = time.UTC
 	}
 	head := []any{"TIME, " + zone.String()}
-	total := []any{"total"}
 	for _, line := range v.Series {
-		head, total = append(head, line.Name), append(total, ifKnown(v.NotKnown == nil, line.Total))
+		head = append(head, line.Name)
 	}
 	t.row(head...)
 	for i, at := range v.Times {
@@ -89,7 +91,45 @@ func showStatistics(t *table, v *admin.Statistics) {
 		}
 		t.row(cells...)
 	}
-	t.row(total...)
+	t.row(summaryRow(v)...)
+}
+
+// summaryRow has the sum of each line, or its peak where a sum would count the same devices again.
+func summaryRow(v *admin.Statistics) []any {
+	name := "total"
+	if v.Measure == "devices" {
+		name = "peak"
+	}
+	row := []any{name}
+	for _, line := range v.Series {
+		n := line.Total
+		if v.Measure == "devices" {
+			n = peakOf(line.Values, v.Accumulated)
+		}
+		row = append(row, ifKnown(v.NotKnown == nil, n))
+	}
+	return row
+}
+
+func peakOf(values []uint64, accumulated bool) (peak uint64) {
+	for i, n := range values {
+		if accumulated && i > 0 {
+			n -= values[i-1]
+		}
+		peak = max(peak, n)
+	}
+	return peak
+}
+
+// statisticsNotes say what the numbers cover.
+func statisticsNotes(v *admin.Statistics) []string {
+	switch {
+	case v.Measure == "devices":
+		return []string{"a device counts on each day for which it reported use; for seats in use, see --measure concurrency"}
+	case v.HasUnlistedModules():
+		return []string{`only the modules that a license lists are counted separately; all other use is under "(none)"`}
+	}
+	return nil
 }
 
 func ifKnown(known bool, value any) any {

@@ -62,7 +62,8 @@ func Command() *cobra.Command {
 	}
 	f := cmd.Flags()
 	f.StringVar(&o.product, "product", "Reader", "product code of the license")
-	f.StringSliceVar(&o.modules, "modules", nil, "modules of the license (default: any)")
+	f.StringSliceVar(&o.modules, "modules", nil,
+		"modules of the license; only listed ones are counted separately (default: all are allowed)")
 	f.StringVar(&o.model, "model", "", "license model: "+issue.ModelNames())
 	f.StringVar(&o.chargeWay, "charge-way", "", "what the quota counts (default: that of the model, or else scan)")
 	f.Uint64Var(&o.quota, "quota", 0, "uses or seats of the license (default: 10000 uses, or 10 seats)")
