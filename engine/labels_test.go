@@ -173,3 +173,20 @@ func TestLabelsGoWithTheDevice(t *testing.T) {
 		}
 	}
 }
+
+// Only a device that can send a missing label pays for the switch with a check-in.
+func TestLabelSwitchSparesOtherReports(t *testing.T) {
+	b := newBed(t)
+	p := b.imported("1", nil)
+	b.wantLabels(p, true)
+	d := b.device(p)
+	d.name("gate-3")
+	b.edit(func(c *Core) error {
+		c.setFlags(0, c.device(0).flags&^markBits) // as 1.1.0 has stored it
+		return nil
+	})
+	for _, wanted := range []bool{true, false} {
+		b.wantLabels(p, wanted)
+		d.report(1) // fails unless it is accepted
+	}
+}

@@ -163,8 +163,13 @@ func (b *bed) randomStep(r *rand.Rand, p *catalog.Project, devices *[]*unit) {
 	default:
 		request := d.reportRequest(uint32(r.IntN(9)))
 		request.Lines[0].Slot -= r.Uint32N(20_000) // late, at times too late
-		if a := d.send(request); a.Kind == protocol.KindAccepted {
+		switch a := d.send(request); a.Kind {
+		case protocol.KindAccepted:
 			d.seq = a.Seq
+		case protocol.KindNoStream: // as after labels were allowed: the device asks for its place
+			ask := d.change(protocol.KindCheckIn)
+			ask.Seq, ask.CheckIn = 0, d.asked
+			d.take(d.send(ask))
 		}
 	}
 }

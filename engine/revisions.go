@@ -10,6 +10,8 @@ import (
 // A revision reaches a device with its next report [SOLD-4]. Each stream keeps the mark of the revisions that its
 // project had at its last grant. If a report finds another mark, the server recalls the stream: it retires it, as if
 // others had taken its place [CLI-9]. SDKs of all releases answer that with a check-in, and then send the report again.
+//
+// Allowing labels changes the mark too, because only the answer to a check-in can ask a device for its label.
 
 // recallsPerSecond keeps a revision from turning the reports of a large fleet into as many check-ins. The other
 // streams are recalled by later reports.
@@ -26,7 +28,7 @@ func (r *recalls) allow(second uint32) bool {
 	return r.count <= recallsPerSecond
 }
 
-// outdated says whether a license of a project was revised since the stream's last grant. p may be nil.
+// outdated says whether the mark of a project has changed since the stream's last grant. p may be nil.
 func (d *deviceRow) outdated(p *catalog.Project) bool {
 	return p != nil && d.flags&markBits != markFlags(p)
 }
@@ -38,6 +40,14 @@ func (c *Core) noteRevisions(n uint32, p *catalog.Project) {
 	if row := c.device(n); row.outdated(p) {
 		c.setFlags(n, row.flags&^markBits|markFlags(p))
 	}
+}
+
+// needsCheckIn says whether an outdated stream has new terms to learn, or a label to send.
+func (c *Core) needsCheckIn(row *deviceRow, p *catalog.Project) bool {
+	if changed := row.flags&markBits ^ markFlags(p); changed != catalog.LabelsMark<<markShift {
+		return true
+	}
+	return p.DeviceLabels && row.flags&flagUnproven == 0 && c.storedLabel(&row.uuid) == ""
 }
 
 // recall answers a request so that the device checks in before it sends the request again.
@@ -64,6 +74,10 @@ func (c *Core) grantedItem(r *protocol.Request) (*catalog.Item, *seat) {
 // recallOutdated recalls the stream of a report, unless its check-in would be refused for another reason than the
 // terms. Such a refusal would be an error of the report in older SDKs.
 func (c *Core) recallOutdated(d *Decision, row *deviceRow, p *catalog.Project) bool {
+	if !c.needsCheckIn(row, p) {
+		c.noteRevisions(d.Request.Stream-1, p)
+		return false
+	}
 	item, own := c.grantedItem(&d.Request)
 	switch {
 	case item == nil || d.resumed:

@@ -95,7 +95,7 @@ func allowLabels(x *pageRequest) error {
 		return admin.ProjectChange{DeviceLabels: &allowed}, nil
 	}, func(after *admin.Project) string {
 		if after.DeviceLabels {
-			return "Applications may send labels. They arrive with the next check-ins."
+			return "Applications may send labels. They arrive with the next report or check-in of each device."
 		}
 		return "The labels that applications sent are deleted."
 	})

@@ -288,7 +288,7 @@ func (e *Edit) putProject(ordinal uint32, v *projectObject, index uint64) {
 		before = &Project{}
 	}
 	p.Items = e.resolve(v.Items)
-	p.RevisionMark = revisionMark(p.Items)
+	p.RevisionMark = p.revisionMark()
 	e.serve(ordinal, before.Items, p.Items)
 	e.reserve(ordinal, before.Shares, p.Shares)
 	if !p.Custom {
@@ -363,7 +363,7 @@ func (e *Edit) refreshProject(ordinal uint32) {
 	for i, item := range p.Items {
 		p.Items[i] = e.next.Items[item.Ordinal]
 	}
-	p.RevisionMark = revisionMark(p.Items)
+	p.RevisionMark = p.revisionMark()
 	if !p.Custom {
 		slices.SortStableFunc(p.Items, defaultOrder)
 	}

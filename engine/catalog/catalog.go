@@ -248,13 +248,20 @@ type Project struct {
 	Default       bool // of its organization
 	Created       int64
 	Revision      uint64 // index of the journal entry that last wrote it
-	// RevisionMark changes with each revision of one of its licenses. It is 0 while none was revised.
+	// RevisionMark changes with each revision of one of its licenses, and with DeviceLabels. It is 0 while none was
+	// revised and labels are off.
 	RevisionMark uint8
 }
 
-func revisionMark(items []*Item) (mark uint8) {
+// LabelsMark is the bit of a RevisionMark that DeviceLabels flips. Revisions change only this bit after 64 steps.
+const LabelsMark = 1 << 6
+
+func (p *Project) revisionMark() (mark uint8) {
+	if p.DeviceLabels {
+		mark = LabelsMark
+	}
 	counted := map[uint32]bool{}
-	for _, item := range items {
+	for _, item := range p.Items {
 		if l := item.License; l.File.Revision > 1 && !counted[l.Ordinal] {
 			counted[l.Ordinal] = true
 			mark += uint8(l.File.Revision - 1)

@@ -43,6 +43,7 @@ var cases = []namedCase{
 	{"a seat is given back", release},
 	{"a license that limits unreported use", credit},
 	{"a label, where the operator allows it", label},
+	{"the label of a running device that only reports", labelOfReporter},
 	{"the label of a device that was refused from the first time on", labelOfRefused},
 	{"a license that allows every module", everyModule},
 	{"text beyond ASCII", unicode},
@@ -585,15 +586,32 @@ func label(w *world) {
 		d.do("checkIn")
 		d.do("checkIn") // the first one has told that a label is wanted
 		d.end()
-		var found []engine.DeviceView
-		must(w.server.Edit(func(c *engine.Core) error {
-			found, _ = c.FindDevices(&engine.DeviceFilter{Label: "tor 3, süd 🙂"}, 0, 2)
-			return nil
-		}))
-		if (len(found) == 1) != allowed {
-			fail("labels are allowed: %v, and the server has that of %d devices", allowed, len(found))
+		if known := w.hasLabel("tor 3, süd 🙂"); known != allowed {
+			fail("labels are allowed: %v, and the server has the label: %v", allowed, known)
 		}
 	}
+}
+
+func labelOfReporter(w *world) {
+	d := w.checkedIn("d", "label", "gate-3")
+	w.edit(catalog.ProjectEdit{DeviceLabels: new(true)})
+	d.do("add", "module", "", "count", 3)
+	d.do("send")
+	d.do("start") // the background work sends the label in its next round
+	for !w.hasLabel("gate-3") {
+		d.await("renewed")
+	}
+	d.end()
+}
+
+// hasLabel says whether the server knows one device by a label, given in lower case.
+func (w *world) hasLabel(label string) bool {
+	var found []engine.DeviceView
+	must(w.server.Edit(func(c *engine.Core) error {
+		found, _ = c.FindDevices(&engine.DeviceFilter{Label: label}, 0, 2)
+		return nil
+	}))
+	return len(found) == 1
 }
 
 func labelOfRefused(w *world) {
