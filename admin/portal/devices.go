@@ -77,6 +77,38 @@ type deviceRow struct {
 // sortedMax is how many devices a sorted list has.
 const sortedMax = 500
 
+// WithoutLabels is a project that has nameless devices on the page and does not allow labels, or nil.
+func (p *devicesPage) WithoutLabels() *admin.Project {
+	off := map[string]*admin.Project{}
+	for i := range p.Projects {
+		if project := &p.Projects[i]; !project.DeviceLabels {
+			off[project.ID] = project
+		}
+	}
+	for _, id := range p.projectsOfNameless() {
+		if off[id] != nil {
+			return off[id]
+		}
+	}
+	return nil
+}
+
+func (p *devicesPage) projectsOfNameless() (ids []string) {
+	for _, row := range p.Rows {
+		if row.Name() == "" {
+			ids = append(ids, row.Projects...)
+		}
+	}
+	if p.Refused != nil {
+		for _, d := range p.Refused.Devices {
+			if d.Label == "" {
+				ids = append(ids, d.Project)
+			}
+		}
+	}
+	return ids
+}
+
 // Place names the search and the page of it.
 func (p *devicesPage) Place() string { return p.from(p.After) }
 

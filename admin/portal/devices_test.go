@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"muster/admin"
 	"muster/admin/access"
 	"muster/license"
 	"muster/protocol"
@@ -165,4 +166,67 @@ func TestSearch(t *testing.T) {
 	v.page("/search?q=120").has(`href="help/reference/errors#120"`)
 	v.page("/search?q=nothing-like-that").has("Nothing has")
 	v.page("/").has(`hx-get="search"`)
+}
+
+func (g *got) hasInOrder(t *testing.T, texts ...string) {
+	t.Helper()
+	rest, found := g.body, false
+	for _, text := range texts {
+		if _, rest, found = strings.Cut(rest, text); !found {
+			t.Fatalf("%q is missing or too early, want the order %q", text, texts)
+		}
+	}
+}
+
+func TestDevicesByName(t *testing.T) {
+	b := newBed(t)
+	project, v := b.imported("scan"), b.as(access.RoleAdmin)
+	for i, label := range []string{"", "pc-d", "PC-C", "pc-e", "pc-a", "pc-f"} {
+		b.uses(project, license.Scan, byte(i+1), 0)
+		v.done("/devices/"+deviceName(byte(i+1))+"/label", "label", label)
+	}
+	v.page("/devices?sort=name").hasInOrder(t, "pc-a", "PC-C", "pc-d", "pc-e", "pc-f", deviceName(1))
+	var first admin.DevicePage
+	b.call("GET", "devices?sort=name&limit=2", nil, &first)
+	if d := first.Devices; len(d) != 2 || d[0].Label != "pc-a" || d[1].Label != "PC-C" {
+		t.Errorf("got %+v, want pc-a and PC-C", d)
+	}
+}
+
+func TestPayPerUseHasNoSeat(t *testing.T) {
+	b := newBed(t)
+	b.uses(b.imported("scan"), license.Scan, 1, 5)
+	v := b.as(access.RoleAdmin)
+	for _, path := range []string{"/devices", "/devices/" + deviceName(1)} {
+		g := v.page(path)
+		g.has("has a grant")
+		g.lacks("holds a seat", "Free the seat")
+	}
+}
+
+func TestIdleSeatsComeFirst(t *testing.T) {
+	b := newBed(t)
+	project := b.imported("concurrent-device")
+	for minute := range 13 {
+		for device, stops := range []int{13, 4, 1} {
+			count := uint32(max(0, stops-minute))
+			b.uses(project, license.ConcurrentDevice, byte(device+1), count)
+		}
+		b.Time = b.Time.Add(time.Minute)
+	}
+	b.as(access.RoleViewer).page("/items/1001/concurrent-device/seats").
+		hasInOrder(t, deviceName(3), "idle for 10 minutes", deviceName(2), "idle for 7 minutes", deviceName(1))
+}
+
+func TestLabelsAreOffered(t *testing.T) {
+	for choice, hint := range map[string]bool{"": true, "yes": false} {
+		b := newBed(t)
+		v := b.as(access.RoleAdmin)
+		file := hidden(t, v.upload(b.licenseText("1001", 1, "10", "scan")), "file")[0]
+		v.done("/items/import/now", "file", file, "target", "new", "name", "Yard", "device-labels", choice)
+		b.uses(b.projectView("Yard").ID, license.Scan, 1, 0)
+		if got := strings.Contains(v.page("/devices").body, "allow labels in the project Yard"); got != hint {
+			t.Errorf("after an import with device-labels=%q, Devices offers labels: %v, want %v", choice, got, hint)
+		}
+	}
 }

@@ -235,6 +235,12 @@ func (x *pageRequest) imported(result *admin.ImportResult) error {
 		return x.Done("items?show=all&search="+result.LicenseFile.LicenseID, "License "+file+" was updated to revision "+words.Number(result.LicenseFile.Revision)+"."+lastDayOf(result.Items), doubts...)
 	}
 	to := pages.At("projects", result.Project)
+	if x.R.PostForm.Get("device-labels") == "yes" {
+		if err := x.api.Change(http.MethodPatch, to, admin.ProjectChange{DeviceLabels: new(true)}, nil); err != nil {
+			doubts = append(doubts, "Labels of devices are still off; allow them in the project’s settings. "+
+				words.Sentence(err.Error()))
+		}
+	}
 	if x.R.PostForm.Get("target") != "new" { // it may have given its key to applications before
 		to += "?tab=" + tabItems
 	}

@@ -58,7 +58,11 @@ func (s *session) activate(link string, f *activateFlags) error {
 	if err := s.confirmActivation(&p, &in, f.yes); err != nil {
 		return err
 	}
-	return showAnswer(s, http.MethodPost, remote.Path("activations"), &in, showImport)
+	var r admin.ImportResult
+	if err := s.call(http.MethodPost, remote.Path("activations"), &in, &r); err != nil {
+		return err
+	}
+	return s.finishImport(&r, &f.importFlags)
 }
 
 func (s *session) readActivation(link string, f *activateFlags) (in admin.NewActivation, err error) {

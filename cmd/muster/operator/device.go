@@ -3,6 +3,7 @@ package operator
 import (
 	"fmt"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -166,29 +167,7 @@ func (a *connection) findDevicesCommand() *cobra.Command {
 			}
 		}
 		query := remote.Query(s.cmd.Flags(), "search", "project", "item", "state", "sort", "after", "limit")
-		return showAnswer(s, http.MethodGet, remote.Path("devices")+query, nil, func(t *table, page *admin.DevicePage) {
-			t.row("DEVICE", "LABEL", "BLOCKED", "APPLICATIONS", "ITEMS")
-			for _, d := range page.Devices {
-				var held []string
-				for _, seat := range d.Seats {
-					if seat.Held {
-						held = append(held, seat.Item)
-					}
-				}
-				label := d.Name()
-				if label != d.Label {
-					label += " (sent by the device)"
-				}
-				t.row(d.UUID, label, d.Blocked, len(d.Streams), held)
-			}
-			if page.Next > 0 {
-				t.line("more: --after %d", page.Next)
-			}
-			limit, _ := s.cmd.Flags().GetUint64("limit")
-			if s.cmd.Flags().Changed("sort") && uint64(len(page.Devices)) == limit {
-				t.line("these are the first %d: raise --limit, or narrow the search", limit)
-			}
-		})
+		return showAnswer(s, http.MethodGet, remote.Path("devices")+query, nil, s.showDevices)
 	})
 	cmd.Aliases = []string{"list"}
 	f := cmd.Flags()
@@ -201,6 +180,34 @@ func (a *connection) findDevicesCommand() *cobra.Command {
 	f.Uint32("after", 0, "continue after this number, from the end of the previous list")
 	f.Uint64("limit", 50, "maximum number of devices")
 	return cmd
+}
+
+func (s *session) showDevices(t *table, page *admin.DevicePage) {
+	t.row("DEVICE", "LABEL", "BLOCKED", "APPLICATIONS", "ITEMS")
+	for _, d := range page.Devices {
+		var held []string
+		for _, seat := range d.Seats {
+			if seat.Held {
+				held = append(held, seat.Item)
+			}
+		}
+		label := d.Name()
+		if label != d.Label {
+			label += " (sent by the device)"
+		}
+		t.row(d.UUID, label, d.Blocked, len(d.Streams), held)
+	}
+	if page.Next > 0 {
+		t.line("more: --after %d", page.Next)
+	}
+	limit, _ := s.cmd.Flags().GetUint64("limit")
+	if s.cmd.Flags().Changed("sort") && uint64(len(page.Devices)) == limit {
+		t.line("these are the first %d: raise --limit, or narrow the search", limit)
+	}
+	named := func(d admin.Device) bool { return d.Name() != "" }
+	if len(page.Devices) > 0 && !slices.ContainsFunc(page.Devices, named) {
+		s.lines([]string{labelsHint("PROJECT")})
+	}
 }
 
 // refusedDevicesCommand lists the devices that are refused now, and why.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"net/http"
 	"net/url"
 	"slices"
 
@@ -20,7 +21,7 @@ import (
 type importFlags struct {
 	flags                      *pflag.FlagSet
 	project, newProject, trust string
-	preview, yes               bool
+	preview, yes, deviceLabels bool
 	checkKey                   bool   // a preview fails for a key that is not trusted
 	keyOfFile                  string // fingerprint of the key file that the caller has named
 }
@@ -32,6 +33,8 @@ func (f *importFlags) bind(flags *pflag.FlagSet) {
 	flags.StringVar(&f.project, "project", "", "id or name of the project that gets the new items")
 	flags.StringVar(&f.newProject, "new-project", "",
 		"name of a new project for the items (default: the name of the license)")
+	flags.BoolVar(&f.deviceLabels, "device-labels", false,
+		"show devices by name: let the applications of the license's projects send a label, such as the host name")
 	flags.StringVar(&f.trust, "trust", "", "trust the vendor's key without a question if it has this `FINGERPRINT`")
 }
 
@@ -151,7 +154,44 @@ func (s *session) importFiles(files admin.ImportFiles, f *importFlags) error {
 	if err != nil {
 		return err
 	}
-	return s.show(func(t *table) { showImport(t, &r) })
+	return s.finishImport(&r, f)
+}
+
+// finishImport prints the result, and allows or offers the labels of devices.
+func (s *session) finishImport(r *admin.ImportResult, f *importFlags) error {
+	if err := s.show(func(t *table) { showImport(t, r) }); err != nil {
+		return err
+	}
+	if f.deviceLabels {
+		return s.allowLabels(projectsOf(r.Items))
+	}
+	if r.Outcome == "imported" && f.project == "" && !s.json {
+		s.lines([]string{labelsHint(r.Project)})
+	}
+	return nil
+}
+
+func (s *session) allowLabels(projects []string) error {
+	for _, id := range projects {
+		change := &admin.ProjectChange{DeviceLabels: new(true)}
+		if err := s.call(http.MethodPatch, remote.Path("projects", id), change, nil); err != nil {
+			return fmt.Errorf("the license is imported, but labels are still off: %w; %s", err, labelsHint(id))
+		}
+	}
+	return nil
+}
+
+func labelsHint(project string) string {
+	return "to see devices by host name: muster project edit " + project + " --device-labels"
+}
+
+// projectsOf are the ids of the projects that serve some items.
+func projectsOf(items []admin.Item) (ids []string) {
+	for _, i := range items {
+		ids = append(ids, i.Projects...)
+	}
+	slices.Sort(ids)
+	return slices.Compact(ids)
 }
 
 // confirmLosses warns of what a revision takes away, and asks a person before it does. A script goes on.
@@ -277,7 +317,6 @@ func showImport(t *table, r *admin.ImportResult) {
 	}[r.Outcome]
 	t.line("license %s (%s) %s", r.LicenseFile.LicenseID, cmp.Or(r.LicenseFile.Title, r.LicenseFile.Alias), what)
 	showItems(t, r.Items)
-	var projects []string
 	for _, i := range r.Items {
 		switch {
 		case i.State == "expired":
@@ -285,13 +324,12 @@ func showImport(t *table, r *admin.ImportResult) {
 		case i.Quota == 0 && !i.Revoked:
 			t.line("item %s has a quota of 0, so nobody can use it: ask your vendor for another license", i.Name)
 		}
-		projects = append(projects, i.Projects...)
 	}
 	for _, warning := range r.Warnings {
 		t.line("%s", warning)
 	}
-	slices.Sort(projects)
-	for _, id := range slices.Compact(projects) {
+	projects := projectsOf(r.Items)
+	for _, id := range projects {
 		t.line("next: muster key %s", id)
 	}
 	if len(projects) == 0 {
