@@ -45,7 +45,8 @@ func allowEntry(c *engine.Core, p *catalog.Project, uuid license.UUID) string {
 	if d, err := c.Device(uuid); err == nil {
 		label = cmp.Or(label, d.OwnLabel)
 	}
-	if label == "" || strings.Contains(label, "*") || catalog.AllowEntries(label)[0] != strings.ToLower(label) {
+	entries, _ := catalog.AllowEntries(label)
+	if label == "" || strings.Contains(label, "*") || !slices.Equal(entries, []string{strings.ToLower(label)}) {
 		return uuid.String()
 	}
 	if at := strings.LastIndexByte(label, '@'); at > 0 && protocol.UserUUID(p.Organization, label[:at]) == uuid {
@@ -57,14 +58,27 @@ func allowEntry(c *engine.Core, p *catalog.Project, uuid license.UUID) string {
 // allowWarnings follow a change of the allow list. The change is made, so nothing here is an error.
 func (a *shared) allowWarnings(ctx context.Context, p *catalog.Project) (list []string) {
 	if odd := p.Allow.Doubtful(); len(odd) > 0 {
-		list = append(list, "the allow list takes commas, semicolons, quotes, ? and # as they are, so these entries may fit "+
-			"nobody: "+someOf(odd, len(odd))+"; give each name as an entry of its own, with * for any text")
+		list = append(list, "the allow list takes commas, semicolons, quotes, <, >, ? and # as they are, so these "+
+			"entries may fit nobody: "+someOf(odd, len(odd))+
+			"; give each name as an entry of its own, with * for any text")
 	}
 	if out := a.holdersShutOut(ctx, p); len(out) > 0 {
 		list = append(list, "the allow list shuts out devices that work now: "+someOf(out, len(out))+
 			"; add those that should go on")
 	}
 	return list
+}
+
+// validationWarnings name the entries that no SDK sends by default. They are accepted, because an application can
+// pass any text as its validation value.
+func validationWarnings(v catalog.Validation) []string {
+	plain := func(entry string) bool { return !strings.ContainsAny(entry, `/\*,;"<>`) }
+	odd := slices.DeleteFunc(slices.Concat(v.Applications, v.Processes), plain)
+	if len(odd) == 0 {
+		return nil
+	}
+	return []string{"application ids and process names must match exactly, so these entries may fit nobody: " +
+		someOf(odd, len(odd)) + "; give each name as a separate entry, without a path or *"}
 }
 
 // checkedHoldersMax is how many holders are compared with a new allow list.

@@ -326,6 +326,9 @@ func (a *projectAPI) editProject(r *http.Request, in ProjectChange) (Project, er
 	if names := after.Validation.Processes; len(names) > 0 && !slices.Equal(names, before.Validation.Processes) {
 		view[0].Warnings = append(view[0].Warnings, ProcessNamesNote)
 	}
+	if in.Validation != nil {
+		view[0].Warnings = append(view[0].Warnings, validationWarnings(after.Validation)...)
+	}
 	if in.Allow != nil {
 		view[0].Warnings = append(view[0].Warnings, a.allowWarnings(r.Context(), after)...)
 	}

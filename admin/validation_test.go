@@ -58,7 +58,7 @@ func TestProjectValidationRefused(t *testing.T) { // [PRJ-5]
 	}{
 		{`{"domains": ["https://example.com/"]}`, "invalid", "example.com", "validation.domains", 422},
 		{`{"applications": [""]}`, "invalid", "applications", "validation.applications", 422},
-		{`{"processes": [" reader"]}`, "invalid", "processes", "validation.processes", 422},
+		{`{"processes": ["a\nb"]}`, "invalid", "processes", "validation.processes", 422},
 		{`{"processes": [` + strings.Repeat(`"p",`, 1000) + `"p"]}`, "invalid", "at most 1000", "validation.processes", 422},
 		{`{"domain": ["example.com"]}`, "unknown-field", "domain", "domain", 400},
 		{`{"domains": "example.com"}`, "bad-json", "a list", "validation.domains", 400},

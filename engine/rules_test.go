@@ -29,7 +29,7 @@ func TestBadValidationIsRefused(t *testing.T) { // [PRJ-5]
 	p := b.imported("1", []string{})
 	for _, v := range []catalog.Validation{
 		{Domains: []string{"https://example.com/"}}, {Domains: []string{"*.*.com"}}, {Domains: []string{".com"}},
-		{Applications: []string{""}}, {Processes: []string{" reader"}}, {Processes: make([]string, 1001)},
+		{Applications: []string{""}}, {Processes: []string{"a\nb"}}, {Processes: make([]string, 1001)},
 	} {
 		var err error
 		b.batch(func() { _, err = b.core.EditProject(p.ID, catalog.ProjectEdit{Validation: &v}) })

@@ -8,6 +8,7 @@ import (
 
 	"muster/activation/signer"
 	"muster/activation/store"
+	"muster/internal/pasted"
 	"muster/internal/web"
 	"muster/license"
 	"muster/license/issue"
@@ -273,7 +274,9 @@ func checkProducts(tx *store.Tx, items []signer.Terms) error {
 			known       []string
 		}{{"Versions", "version", row.V.Versions}, {"Edition", "edition", row.V.Editions}, {"Modules", "module", row.V.Modules}} {
 			for _, value := range strings.Split(item[c.field], ",") {
-				if value = strings.TrimSpace(value); value != "" && len(c.known) > 0 && !slices.Contains(c.known, value) {
+				value = pasted.Entry(value)
+				same := func(known string) bool { return pasted.Entry(known) == value }
+				if value != "" && len(c.known) > 0 && !slices.ContainsFunc(c.known, same) {
 					return web.Invalid(c.field, "item %s: the product %s has no %s %q; it has %s", item["ItemId"], row.V.Code, c.word, value, strings.Join(c.known, ", "))
 				}
 			}

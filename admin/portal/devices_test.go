@@ -230,3 +230,10 @@ func TestLabelsAreOffered(t *testing.T) {
 		}
 	}
 }
+
+func TestAllowTexts(t *testing.T) {
+	texts := allowTexts("a, b\r\n\"Roe, Rick\" <r@x.org>\r\ndoe, jane@*", []string{"doe, jane@*"})
+	if got, want := strings.Join(texts, "|"), `a|b|"Roe, Rick" <r@x.org>|doe, jane@*`; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}

@@ -2,11 +2,13 @@ package portal
 
 import (
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 
 	"muster/admin"
 	"muster/internal/input"
+	"muster/internal/pasted"
 	"muster/internal/web/pages"
 	"muster/internal/words"
 	"muster/license"
@@ -17,7 +19,11 @@ import (
 // setAllowList also allows labels, which a list needs. The form mentions that [USER-2].
 func setAllowList(x *pageRequest) error {
 	return x.editProject("allow", func() (in admin.ProjectChange, err error) {
-		list := append([]string{}, partsOf(x.R.PostForm.Get("allow"), betweenLines)...)
+		var before admin.Project
+		if err := x.api.Get(pages.At("projects", x.R.PathValue("id")), &before); err != nil {
+			return in, err
+		}
+		list := allowTexts(x.R.PostForm.Get("allow"), before.Allow)
 		in.Allow = &list
 		if len(list) > 0 {
 			in.DeviceLabels = new(true)
@@ -29,6 +35,19 @@ func setAllowList(x *pageRequest) error {
 		}
 		return "The allow list is saved. Others get error 164 at their next check-in."
 	})
+}
+
+// allowTexts splits a field at line breaks and commas. In recipients and stored entries, a comma can be part of a name.
+func allowTexts(field string, stored []string) []string {
+	texts := []string{}
+	for _, line := range partsOf(field, "\n") {
+		if !strings.Contains(line, ",") || pasted.HasRecipients(line) || slices.Contains(stored, line) {
+			texts = append(texts, line)
+		} else {
+			texts = append(texts, partsOf(line, ",")...)
+		}
+	}
+	return texts
 }
 
 // allowDevice adds a refused device to its project's allow list.

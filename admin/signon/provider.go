@@ -24,6 +24,7 @@ import (
 
 	"muster/internal/accounts"
 	"muster/internal/outbound"
+	"muster/internal/pasted"
 )
 
 // Time is how long somebody may take at the provider.
@@ -256,7 +257,7 @@ func (s *Settings) Check() error {
 // Role is the role of a member of these groups: "admin", "viewer", or "" for none.
 func (s *Settings) Role(groups []string) string {
 	in := func(allowed []string) bool {
-		return slices.ContainsFunc(groups, func(g string) bool { return slices.Contains(allowed, strings.TrimPrefix(g, "/")) })
+		return slices.ContainsFunc(groups, func(g string) bool { return listsGroup(allowed, strings.TrimPrefix(g, "/")) })
 	}
 	switch {
 	case in(s.Admins):
@@ -265,4 +266,11 @@ func (s *Settings) Role(groups []string) string {
 		return "viewer"
 	}
 	return ""
+}
+
+// listsGroup ignores invisible characters in the operator's list. The provider's name must be exact, so that a group
+// with a similar name gets no role.
+func listsGroup(list []string, group string) bool {
+	fits := func(entry string) bool { return entry == group || pasted.Visible(entry) == group }
+	return group != "" && slices.ContainsFunc(list, fits)
 }

@@ -1,12 +1,12 @@
 package catalog
 
 import (
-	"regexp"
+	"cmp"
 	"slices"
 	"strings"
-	"unicode"
 
 	"muster/internal/calendar"
+	"muster/internal/pasted"
 	"muster/license"
 	"muster/protocol"
 )
@@ -32,6 +32,21 @@ func (list AllowList) Has(label string, user bool) bool {
 			forms = append(forms, label[:at])
 		}
 	}
+	return list.hasAny(forms) || list.hasAny(readAsEntries(forms))
+}
+
+// readAsEntries returns the forms of a label that change when they are pasted into a list. An application may really
+// call its user "Anna <anna@example.com>", or have an invisible character in the name.
+func readAsEntries(forms []string) (changed []string) {
+	for _, form := range forms {
+		if entries, _ := AllowEntries(form); len(entries) == 1 && entries[0] != form {
+			changed = append(changed, entries[0])
+		}
+	}
+	return changed
+}
+
+func (list AllowList) hasAny(forms []string) bool {
 	return slices.ContainsFunc(list, func(pattern string) bool {
 		return slices.ContainsFunc(forms, func(form string) bool { return fitsPattern(pattern, form) })
 	})
@@ -45,35 +60,25 @@ func (list AllowList) Admits(uuid license.UUID, labels ...string) bool {
 
 // Doubtful are the entries with a sign that has a meaning in other lists. A label may have it too, as in "Doe, Jane".
 func (list AllowList) Doubtful() []string {
-	return slices.DeleteFunc(slices.Clone(list), func(entry string) bool { return !strings.ContainsAny(entry, `,;?#"`) })
+	plain := func(entry string) bool { return !strings.ContainsAny(entry, `,;?#"<>`) }
+	return slices.DeleteFunc(slices.Clone(list), plain)
 }
 
-// AllowEntries reads a pasted text: without a byte order mark and enclosing quotes, and split where it can only be a
-// list, such as anna@*,ben@*.
-func AllowEntries(text string) []string {
-	text = unquoted(strings.ToLower(text))
-	parts := strings.FieldsFunc(text, func(r rune) bool { return r == ',' || r == ';' })
-	if len(parts) == 0 || slices.ContainsFunc(parts, func(part string) bool { return !strings.ContainsAny(part, "@*") }) {
-		parts = []string{text}
+// AllowEntries reads a pasted text: without invisible characters and enclosing quotes, and split where it can only be
+// a list, such as anna@*,ben@*. Recipients from a mail program become their addresses.
+func AllowEntries(text string) ([]string, error) {
+	text = pasted.Entry(strings.ToLower(text))
+	if pasted.HasRecipients(text) {
+		return pasted.Recipients(text)
 	}
-	for i := range parts {
-		parts[i] = unquoted(parts[i])
+	parts := pasted.Split(text)
+	partOfName := func(part string) bool { return !strings.ContainsAny(part, "@*") }
+	// "doe*, *" must not admit everyone.
+	if len(parts) == 0 || slices.ContainsFunc(parts, partOfName) || slices.Contains(parts, "*") {
+		return []string{text}, nil
 	}
-	if slices.Contains(parts, "*") { // "doe*, *" must not admit everyone
-		return []string{text}
-	}
-	return parts
+	return parts, nil
 }
-
-func unquoted(text string) string {
-	text = strings.TrimFunc(text, func(r rune) bool { return unicode.In(r, unicode.White_Space, unicode.Cf) })
-	if m := quoted.FindStringSubmatch(text); m != nil {
-		return m[1]
-	}
-	return text
-}
-
-var quoted = regexp.MustCompile(`^["'“‘]([^"'“”‘’]+)["'”’]$`)
 
 // fitsPattern knows no other sign than *. Those of [path.Match] occur in names, as in DOMAIN\anna.
 func fitsPattern(pattern, text string) bool {
@@ -93,10 +98,10 @@ func fitsPattern(pattern, text string) bool {
 }
 
 // allowListOf checks what an operator wrote, and drops repeated entries.
-func allowListOf(texts []string) (list AllowList, err error) {
-	var entries []string
-	for _, text := range texts {
-		entries = append(entries, AllowEntries(text)...)
+func allowListOf(texts []string, stored AllowList) (list AllowList, err error) {
+	entries, err := readEntries(texts, stored, checkedAllowEntries)
+	if err != nil {
+		return nil, err
 	}
 	if len(entries) > AllowMax {
 		return nil, Refuse(ErrInvalid, "allow", "the allow list has %d entries, at most %d are allowed: use patterns with *",
@@ -104,12 +109,39 @@ func allowListOf(texts []string) (list AllowList, err error) {
 	}
 	seen := map[string]bool{}
 	for _, entry := range entries {
-		if entry == "" || protocol.CheckLabel(entry) != nil {
-			return nil, Refuse(ErrInvalid, "allow", "%.120q can't be in the allow list: write a label, a pattern such as "+
-				"anna@* or a client UUID, in one line of at most %d bytes", entry, protocol.LabelMax)
-		}
 		if !seen[entry] {
 			seen[entry], list = true, append(list, entry)
+		}
+	}
+	return list, nil
+}
+
+func checkedAllowEntries(text string) ([]string, error) {
+	entries, err := AllowEntries(text)
+	if err != nil {
+		return nil, Refuse(ErrInvalid, "allow", "%.120q can't be in the allow list: %v; write only the addresses, "+
+			"such as anna@example.com, and give other names as separate entries", text, err)
+	}
+	for _, entry := range entries {
+		if entry == "" || protocol.CheckLabel(entry) != nil {
+			return nil, Refuse(ErrInvalid, "allow", "%.120q can't be in the allow list: write a label, a pattern such as "+
+				"anna@* or a client UUID, in one line of at most %d bytes", cmp.Or(entry, text), protocol.LabelMax)
+		}
+	}
+	return entries, nil
+}
+
+// readEntries reads the texts of a list. A stored entry is never refused: earlier releases accepted more.
+func readEntries(texts, stored []string, read func(text string) ([]string, error)) (list []string, err error) {
+	for _, text := range texts {
+		entries, err := read(text)
+		switch {
+		case err == nil:
+			list = append(list, entries...)
+		case slices.Contains(stored, text):
+			list = append(list, text)
+		default:
+			return nil, err
 		}
 	}
 	return list, nil
@@ -124,7 +156,7 @@ const (
 // editSeatRules sets who may have seats, for how long without use, and who sees the holders.
 func editSeatRules(o *projectObject, change ProjectEdit) (err error) {
 	if change.Allow != nil {
-		if o.Allow, err = allowListOf(change.Allow); err != nil {
+		if o.Allow, err = allowListOf(change.Allow, o.Allow); err != nil {
 			return err
 		}
 	}

@@ -1,8 +1,11 @@
 package catalog
 
 import (
+	"fmt"
 	"strings"
 	"testing"
+
+	"muster/protocol"
 )
 
 func TestAllowList(t *testing.T) { // [USER-2]
@@ -30,13 +33,13 @@ func TestAllowList(t *testing.T) { // [USER-2]
 		{"[a]?", "ab", device, false},
 		{"*", "", device, false},
 	} {
-		list, err := allowListOf([]string{c.entry})
+		list, err := allowListOf([]string{c.entry}, nil)
 		if err != nil || list.Has(c.label, c.user) != c.want {
 			t.Errorf("%q and the label %q of a user (%t): want %t; %v", c.entry, c.label, c.user, c.want, err)
 		}
 	}
 	for _, bad := range [][]string{{" "}, {"a\nb"}, {strings.Repeat("a", 101)}, make([]string, AllowMax+1)} {
-		if _, err := allowListOf(bad); err == nil {
+		if _, err := allowListOf(bad, nil); err == nil {
 			t.Errorf("a list of %d with %q is taken", len(bad), bad[0])
 		}
 	}
@@ -46,9 +49,56 @@ func TestAllowEntries(t *testing.T) {
 	for text, want := range map[string]string{
 		"anna@*,Ben@*": "anna@*|ben@*", `"anna@*"; "lab-*";`: "anna@*|lab-*", "'anna@*, ben@*'": "anna@*|ben@*",
 		"\ufeffanna": "anna", "Doe, Jane@*": "doe, jane@*", "doe*, *": "doe*, *", "james' pc": "james' pc", ",": ",",
+		"an\u200bna@*": "anna@*", "gate\u00a03\u200d": "gate 3", "lab <3>": "lab <3>", "<a@x.org>": "a@x.org",
+		`Anna B <A@x.org>, "Doe, Jane" <j@x.org>, c@x.org`: "a@x.org|j@x.org|c@x.org",
+		"Doe, Jane <j@x.org>; Roe, Rick <r@x.org>;":        "j@x.org|r@x.org",
+		"a@x.org<mailto:a@x.org>\r\nBen <b@x.org>":         "a@x.org|b@x.org",
+		"anna <a@x.org>@*":                                 "anna <a@x.org>@*",
 	} {
-		if got := strings.Join(AllowEntries(text), "|"); got != want {
+		entries, _ := AllowEntries(text)
+		if got := strings.Join(entries, "|"); got != want {
 			t.Errorf("%q is read as %q, want %q", text, got, want)
+		}
+	}
+}
+
+func TestUnclearEntryIsRefusedUnlessStored(t *testing.T) {
+	for _, text := range []string{"anna <a@x.org", "a@x.org>", "gate-3, anna <a@x.org>", "<a@x.org> <b@x.org>"} {
+		if list, err := allowListOf([]string{text}, nil); err == nil {
+			t.Errorf("%q is read as %q, want a refusal", text, list)
+		}
+		if list, err := allowListOf([]string{text}, AllowList{text}); err != nil || list[0] != text {
+			t.Errorf("the stored entry %q becomes %q, %v", text, list, err)
+		}
+	}
+}
+
+func TestPastedNameAdmitsItself(t *testing.T) {
+	for _, name := range []string{"Anna <a@x.org>", "an\u200cna", "gate\u00a03", "Acme, Inc", "a@x.org"} {
+		if list, err := allowListOf([]string{name}, nil); !list.Has(name+"@laptop", true) {
+			t.Errorf("the list %q lacks the user %q; %v", list, name, err)
+		}
+		var v Validation
+		err := v.set(&Validation{Processes: []string{name}})
+		if err != nil || v.Admits(&protocol.CheckIn{Validation: []byte(name)}) != protocol.OK {
+			t.Errorf("the list %q lacks the process %q; %v", v.Processes, name, err)
+		}
+	}
+}
+
+func TestPastedValidation(t *testing.T) {
+	v := Validation{Domains: []string{"<old.org>"}}
+	err := v.set(&Validation{
+		Domains: []string{"<old.org>", "a.org; *.b.org"}, Applications: []string{"“com.a\u200b.scan”"},
+		Processes: []string{"\u202ascan.exe", "My App, new"},
+	})
+	want := `{["<old.org>" "a.org" "*.b.org"] ["com.a.scan"] ["scan.exe" "My App, new"]}`
+	if got := fmt.Sprintf("%q", v); err != nil || got != want {
+		t.Errorf("got %s, %v; want %s", got, err, want)
+	}
+	for _, domain := range []string{"<new.org>", "anna@a.org", "a.org?x", "\u200b"} {
+		if v.set(&Validation{Domains: []string{domain}}) == nil {
+			t.Errorf("the domain %q is accepted", domain)
 		}
 	}
 }

@@ -137,10 +137,9 @@ func (e *Edit) applyEdit(p *Project, o *projectObject, change ProjectEdit) error
 		}
 	}
 	if change.Validation != nil {
-		if err := change.Validation.check(); err != nil {
+		if err := o.Validation.set(change.Validation); err != nil {
 			return err
 		}
-		o.Validation = *change.Validation
 	}
 	if change.Disabled != nil {
 		o.Disabled, o.Archived = *change.Disabled, o.Archived && *change.Disabled

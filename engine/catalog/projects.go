@@ -1,9 +1,13 @@
 package catalog
 
 import (
+	"fmt"
+	"regexp"
 	"slices"
 	"strings"
+	"unicode"
 
+	"muster/internal/pasted"
 	"muster/protocol"
 )
 
@@ -98,10 +102,14 @@ func (v *Validation) Admits(in *protocol.CheckIn) protocol.Code {
 			return protocol.DomainMismatch
 		}
 		return protocol.OK
-	case slices.Contains(list, string(in.Validation)), listsExe(list, string(in.Validation)):
+	case listsName(list, string(in.Validation)), listsName(list, pasted.Entry(string(in.Validation))):
 		return protocol.OK
 	}
 	return protocol.ValidationMismatch
+}
+
+func listsName(list []string, name string) bool {
+	return slices.Contains(list, name) || listsExe(list, name)
 }
 
 // listsExe finds a process by its file name on Windows, where case does not matter. SDKs leave the ending out.
@@ -130,29 +138,48 @@ func domainMatches(pattern, domain string) bool {
 	return domain == pattern
 }
 
-// check says what is wrong with the lists.
-func (v *Validation) check() error {
+// set replaces the lists by those that an operator wrote.
+func (v *Validation) set(to *Validation) error {
 	for _, l := range []struct {
-		name string
-		list []string
-	}{{"domains", v.Domains}, {"applications", v.Applications}, {"processes", v.Processes}} {
-		field := "validation." + l.name
-		if len(l.list) > validationMax {
-			return Refuse(ErrInvalid, field, "%d %s: at most %d", len(l.list), l.name, validationMax)
+		name  string
+		list  *[]string
+		texts []string
+		read  func(string) ([]string, error)
+	}{
+		{"domains", &v.Domains, to.Domains, checkedDomains},
+		{"applications", &v.Applications, to.Applications, checkedName},
+		{"processes", &v.Processes, to.Processes, checkedName},
+	} {
+		list, err := readEntries(l.texts, *l.list, l.read)
+		if err != nil {
+			return Refuse(ErrInvalid, "validation."+l.name, "%s: %v", l.name, err)
 		}
-		for _, entry := range l.list {
-			if entry == "" || len(entry) > protocol.MaxString || strings.TrimSpace(entry) != entry {
-				return Refuse(ErrInvalid, field, "%s: %q: expected 1 to %d characters without blanks at the ends", l.name, entry, protocol.MaxString)
-			}
+		if len(list) > validationMax {
+			return Refuse(ErrInvalid, "validation."+l.name, "%d %s: at most %d", len(list), l.name, validationMax)
 		}
-	}
-	for _, d := range v.Domains {
-		rest := strings.TrimPrefix(d, "*.")
-		if strings.ContainsAny(rest, "*/:, ") || strings.HasPrefix(rest, ".") || strings.HasSuffix(rest, ".") {
-			return Refuse(ErrInvalid, "validation.domains", "domain %q: expected a name such as example.com, or *.example.com for all below it", d)
-		}
+		*l.list = list
 	}
 	return nil
+}
+
+// checkedName keeps a text whole, because the name of a process can contain a comma.
+func checkedName(text string) ([]string, error) {
+	name := pasted.Entry(text)
+	if name == "" || len(name) > protocol.MaxString || strings.ContainsFunc(name, unicode.IsControl) {
+		return nil, fmt.Errorf("%.120q: expected 1 to %d visible characters in one line", text, protocol.MaxString)
+	}
+	return []string{name}, nil
+}
+
+var domainForm = regexp.MustCompile(`^(\*\.)?[\w-]+(\.[\w-]+)*$`)
+
+func checkedDomains(text string) ([]string, error) {
+	domains := pasted.Split(pasted.Entry(text))
+	malformed := func(domain string) bool { return len(domain) > protocol.MaxString || !domainForm.MatchString(domain) }
+	if len(domains) == 0 || slices.ContainsFunc(domains, malformed) {
+		return nil, fmt.Errorf("%.120q: expected a name such as example.com, or *.example.com for all below it", text)
+	}
+	return domains, nil
 }
 
 // FindProject finds the project that an operator means: by its id, or else by its name in any case.

@@ -2,6 +2,8 @@
 //
 // A reader of a code calls [Find] with a function that lists the intact codes in one reading of the text. Only the
 // code's checksum or its form tells which reading is right. The SDKs in Java and TypeScript have the same escapes.
+//
+// [Entry], [Split] and [Recipients] read pasted lists of names.
 package pasted
 
 import (

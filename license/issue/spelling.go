@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"unicode"
 
 	"muster/internal/input"
+	"muster/internal/pasted"
 	"muster/license"
 )
 
@@ -19,7 +19,7 @@ import (
 func Spelled(terms []license.Field) []license.Field {
 	terms = slices.Clone(terms)
 	for i, f := range terms {
-		if text := spelled(f.Name, visible(f.Value)); text != "" { // an empty term would mean the default
+		if text := spelled(f.Name, pasted.Visible(f.Value)); text != "" { // an empty term would mean the default
 			terms[i].Value = text
 		}
 	}
@@ -39,22 +39,6 @@ func spelled(name, text string) string {
 		return strings.Join(entriesOf(name, text), ", ")
 	}
 	return text
-}
-
-// visible is a text as its writer saw it. Word processors and web pages add no-break spaces, soft hyphens and marks of
-// direction. Joiners stay, for the license to refuse them by name: they change how Persian and other scripts read.
-func visible(text string) string {
-	return strings.TrimSpace(strings.Map(func(r rune) rune {
-		switch {
-		case r == '\t' || unicode.Is(unicode.Zs, r):
-			return ' '
-		case unicode.Is(unicode.Join_Control, r):
-			return r
-		case unicode.In(r, unicode.Cf, unicode.Other_Default_Ignorable_Code_Point):
-			return -1
-		}
-		return r
-	}, text))
 }
 
 // SpelledTime gives a time or a day that a person or a program wrote the form of the license text.
@@ -138,7 +122,8 @@ func doubtsOfValues(it license.Item) (doubts []string) {
 // ValueEntry writes an entry of a mapping as one of [ValuesTerm]. It refuses a text that would not stay one value.
 func ValueEntry(name, text string) (string, error) {
 	entry := name + "=" + text
-	if strings.ContainsAny(name, "=") || len(entriesOf(ValuesTerm, visible(entry))) > 1 || strings.Contains(text, ",") {
+	entries := entriesOf(ValuesTerm, pasted.Visible(entry))
+	if strings.ContainsAny(name, "=") || len(entries) > 1 || strings.Contains(text, ",") {
 		return "", fmt.Errorf("%q would be read as several values; leave out commas, line breaks and a second =", entry)
 	}
 	return entry, nil
@@ -152,8 +137,8 @@ func Repeated(name, first, second string) (string, error) {
 	case !IsList(name) || second == "":
 		return "", fmt.Errorf("%s is %w", name, input.GivenTwice(first, second))
 	}
-	entries := entriesOf(name, visible(first))
-	for _, entry := range entriesOf(name, visible(second)) {
+	entries := entriesOf(name, pasted.Visible(first))
+	for _, entry := range entriesOf(name, pasted.Visible(second)) {
 		if !slices.Contains(entries, entry) {
 			entries = append(entries, entry)
 		}

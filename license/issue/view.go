@@ -7,6 +7,7 @@ import (
 	"strings"
 	"text/tabwriter"
 
+	"muster/internal/pasted"
 	"muster/license"
 )
 
@@ -226,7 +227,7 @@ func Revise(f *license.File, r Revision, at int64) (*license.File, error) {
 		return nil, err
 	}
 	return license.Revise(f, license.Change{
-		Alias: visible(r.Alias), ServerUUIDs: r.Servers, Bindings: r.Bindings, Standby: r.Standby,
+		Alias: pasted.Visible(r.Alias), ServerUUIDs: r.Servers, Bindings: r.Bindings, Standby: r.Standby,
 		Items: items, Add: r.Add,
 	}, at)
 }
