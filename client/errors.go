@@ -3,6 +3,7 @@ package client
 import (
 	"errors"
 	"fmt"
+	"strings"
 
 	"muster/internal/sdkspec/sentences"
 	"muster/license"
@@ -17,7 +18,6 @@ type Error struct {
 	Item string
 
 	servedAt string // of code 100: where another node serves devices, host:port
-	product  string // of code 106: what was asked for
 	use      *Use   // of a check-in
 	narrowed text   // in the place of the code's text, where the client knows more
 	queued   queued // of code 120, for a check-in that waits
@@ -34,7 +34,7 @@ func (e *Error) Use() *Use { return e.use }
 // refusalOf is what a server answered to a check-in, or without use to another change.
 func refusalOf(a *protocol.Answer, use *Use) *Error {
 	if a.Code == protocol.ProductMismatch && use != nil {
-		return &Error{Code: a.Code, product: use.Product, use: use} // the item belongs to another product
+		return &Error{Code: a.Code, use: use} // the item belongs to another product
 	}
 	return &Error{Code: a.Code, Item: string(a.ItemName), queued: queuedOf(a), reason: a.Reason, use: use}
 }
@@ -80,12 +80,45 @@ func (e *Error) textOfCode() text {
 		return e.narrowed
 	}
 	if t, ok := texts[e.Code]; ok {
-		if e.product != "" {
-			t.what = fmt.Sprintf("the project has no license for %q", e.product)
-		}
-		return t
+		return e.withRequest(t)
 	}
 	return text{"the server refused", "ask the operator of the license server"}
+}
+
+// withRequest adds the value that the application asked for to the text of a mismatch.
+func (e *Error) withRequest(t text) text {
+	if e.use == nil {
+		return t
+	}
+	switch value, option := e.use.mismatched(e.Code); {
+	case e.Code == protocol.ProductMismatch && e.use.Product != "":
+		t.what = fmt.Sprintf("the project has no license for %q", e.use.Product)
+	case value != "":
+		t.what = fmt.Sprintf(sentences.Passed, t.what, value)
+	case option != "":
+		t = text{fmt.Sprintf(sentences.NotPassed, option), fmt.Sprintf(sentences.NotPassedRemedy, option)}
+	}
+	return t
+}
+
+// mismatched is the value that a code refuses. option is its name if leaving it out causes that code.
+func (u *Use) mismatched(code protocol.Code) (value, option string) {
+	switch code {
+	case protocol.VersionMismatch:
+		if u.Version != 0 {
+			value = fmt.Sprint(u.Version)
+		}
+		return value, "version"
+	case protocol.DeploymentMismatch:
+		return u.Deployment, "deployment"
+	case protocol.EditionMismatch:
+		return u.Edition, "edition"
+	case protocol.NothingFits:
+		return strings.Join(u.Modules, ", "), ""
+	case protocol.DomainMismatch, protocol.ValidationMismatch:
+		return u.Validation, ""
+	}
+	return "", ""
 }
 
 // What says what happened.

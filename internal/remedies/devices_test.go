@@ -56,6 +56,9 @@ var termRows = []row{{
 		"ask the vendor for an upgrade": revise("Versions=1,2"),
 	},
 }, {
+	name: "no version", code: protocol.VersionMismatch, terms: "Versions=1", says: "passed no version",
+	advice: remedies{"pass the version": askFor(client.Use{Version: 1})},
+}, {
 	name: "deployment", code: protocol.DeploymentMismatch,
 	terms: "Deployment=desktop", use: client.Use{Deployment: "server"},
 	advice: remedies{

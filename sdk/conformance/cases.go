@@ -42,6 +42,7 @@ var cases = []namedCase{
 	{"a server whose clock was far ahead", serverAhead},
 	{"a seat is given back", release},
 	{"a license that limits unreported use", credit},
+	{"a mismatch names the value that was asked for", mismatches},
 	{"a label, where the operator allows it", label},
 	{"the label of a running device that only reports", labelOfReporter},
 	{"the label of a device that was refused from the first time on", labelOfRefused},

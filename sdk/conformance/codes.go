@@ -1,6 +1,10 @@
 package main
 
 import (
+	"fmt"
+	"slices"
+	"strings"
+
 	"path/filepath"
 
 	"muster/engine"
@@ -99,4 +103,30 @@ func (w *world) byOperator(d *device) {
 	w.edit(catalog.ProjectEdit{Disabled: &yes})
 	d.refused("PROJECT_DISABLED", "checkIn")
 	d.do("close")
+}
+
+func mismatches(w *world) {
+	licensed := w.licensed("1002", testserver.Item("pro", "Pro", "scan", "10",
+		field("Versions", "2"), field("Edition", "pro"), field("Deployment", "server"), field("Modules", "1D")))
+	licensed = append(licensed, "product", "Pro", "version", 2, "edition", "pro", "deployment", "server")
+	w.edit(catalog.ProjectEdit{Validation: &catalog.Validation{Processes: []string{"scanner"}}})
+	for want, options := range map[string][]any{
+		"Unknown":           {"product", "Unknown"},
+		`passed "4"`:        {"version", 4},
+		"passed no version": {"version", 0},
+		`passed "home"`:     {"edition", "home"},
+		"passed no edition": {"edition", ""},
+		`passed "desktop"`:  {"deployment", "desktop"},
+		`passed "1D, QR"`:   {"modules", "1D,QR"},
+		`passed "printer"`:  {"licenseKey", w.key(func(*license.LicenseKey) {}), "validation", "printer"},
+	} {
+		d := w.device("d", slices.Concat(licensed, options)...)
+		d.do("open")
+		answer, _ := d.try("checkIn")
+		text := strings.ReplaceAll(fmt.Sprint(answer["text"]), "'", `"`) // Java's driver changes the quotes
+		if !strings.Contains(text, want) {
+			fail("with %v, the refusal is %q, want %q in it", options, text, want)
+		}
+		d.end()
+	}
 }

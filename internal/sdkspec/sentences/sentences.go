@@ -21,6 +21,11 @@ const (
 	// NoSeatCameFree has the seconds waited and the last position.
 	NoSeatCameFree = "no seat came free within %s s; this device was at position %s of the queue"
 
+	// Passed has the text of a mismatch, and the value that the application asked for.
+	Passed = "%s; the application passed \"%s\""
+	// NotPassed replaces the text of a mismatch if the application left the option out. It has the option's name.
+	NotPassed       = "the application passed no %s, but the license needs one"
+	NotPassedRemedy = "pass the %s in the application's options"
 	// AllowProcess is the remedy of VALIDATION_MISMATCH for an application that names no value. It has the name.
 	AllowProcess = "have the operator add the process name \"%s\" to the project"
 	// NameNotTested follows a check that has passed without a validation value.

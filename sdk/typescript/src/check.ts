@@ -105,7 +105,7 @@ class AddressCheck {
     const { answer, restricted } = await link.until(this.options.signal, ask).finally(() => clearTimeout(timer));
     if (answer.kind === "refused") throw refusal(answer.code);
     if (answer.kind !== "verdict") throw new Error(`an answer of the kind ${answer.kind}`);
-    if (answer.code !== 0) throw refusal(answer.code, answer.itemName, use.product, answer.reason);
+    if (answer.code !== 0) throw refusal(answer.code, answer.itemName, use, answer.reason);
     if (this.#vendorKeys.length > 0 && !(await verifyProof(answer.proof, this.#vendorKeys).catch(() => undefined))) {
       const what = `the vendor key does not fit the license item ${answer.itemName}`;
       return failed({ name: "project", what, remedy: "use the license key of a project with this vendor's license" });

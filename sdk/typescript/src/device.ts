@@ -241,7 +241,7 @@ export class Device extends Holder {
       const report = change.body.kind === "report";
       if (change.tag === tag) result = { answer, grant: found?.verified, fault };
       else if (answer.kind === "refused" && (homeless || (report && answer.code !== SEAT_FREED))) {
-        lost = refusal(answer.code, answer.itemName, "", answer.reason);
+        lost = refusal(answer.code, answer.itemName, "use" in change.body ? change.body.use : undefined, answer.reason);
       }
       if (homeless || (this.#labelAsked && change.tag === tag)) break; // what waits is kept for the next check-in
     }
@@ -513,7 +513,7 @@ export class Device extends Holder {
         this.spot = { ...answer.spot, cause: answer.reason?.cause };
       }
       if (answer.code !== WRONG_PASSWORD || greeted) {
-        throw refusal(answer.code, answer.itemName, this.use.product, answer.reason);
+        throw refusal(answer.code, answer.itemName, this.use, answer.reason);
       }
       this.link.forgetTicket();
       greeted = true;

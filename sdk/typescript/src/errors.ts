@@ -1,6 +1,7 @@
 /** Every error that an application gets: a code to test for, and a text that says what to do. */
 
-import type { Reason } from "./messages.js";
+import type { Reason, Use } from "./messages.js";
+import { NOT_PASSED, NOT_PASSED_REMEDY, PASSED } from "./sentences.js";
 import { NEXT_PERIOD, TEXTS, UNKNOWN } from "./texts.js";
 
 /** A refusal has the number of docs/internals/PROTOCOL.md, section 8; other faults have a word. */
@@ -65,10 +66,25 @@ export function textsOf(code: number, reason: Partial<Reason> = {}): [what: stri
   return [fill(what) + NEXT_PERIOD[0] + day, NEXT_PERIOD[1] + (known ? fill(remedy) : LARGER_QUOTA)];
 }
 
-/** The refusal that a server answered. */
-export function refusal(code: number, item = "", product = "", reason?: Reason): MusterError {
+/** The value that a code refuses. `option` is its name if leaving it out causes that code. */
+function mismatched(code: number, use: Use): [value?: string | number | undefined, option?: string] {
+  switch (code) {
+    case 103: case 114: return [use.validation];
+    case 104: return [use.modules?.join(", ")];
+    case 107: return [use.version, "version"];
+    case 108: return [use.deployment, "deployment"];
+    case 109: return [use.edition, "edition"];
+    default: return [];
+  }
+}
+
+/** The refusal that a server answered. A mismatch names the value that the application asked for. */
+export function refusal(code: number, item = "", use?: Use, reason?: Reason): MusterError {
   const [what, remedy] = textsOf(code, reason);
-  // The item belongs to another product.
-  if (code === 106 && product) return new MusterError(code, `the project has no license for “${product}”`, remedy);
-  return new MusterError(code, what, remedy, item);
+  if (code === 106 && use?.product) { // the item belongs to another product
+    return new MusterError(code, `the project has no license for “${use.product}”`, remedy);
+  }
+  const [value, option] = use ? mismatched(code, use) : [];
+  if (!value && option) return new MusterError(code, NOT_PASSED(option), NOT_PASSED_REMEDY(option), item);
+  return new MusterError(code, value ? PASSED(what, value) : what, remedy, item);
 }

@@ -18,6 +18,14 @@ export const QUEUED_REMEDY = "wait until a seat is free; the application then ta
 /** This has the seconds waited and the last position. */
 export const NO_SEAT_CAME_FREE = (a: string | number, b: string | number): string =>
   `no seat came free within ${a} s; this device was at position ${b} of the queue`;
+/** This has the text of a mismatch, and the value that the application asked for. */
+export const PASSED = (a: string | number, b: string | number): string =>
+  `${a}; the application passed "${b}"`;
+/** This replaces the text of a mismatch if the application left the option out. It has the option's name. */
+export const NOT_PASSED = (a: string | number): string =>
+  `the application passed no ${a}, but the license needs one`;
+export const NOT_PASSED_REMEDY = (a: string | number): string =>
+  `pass the ${a} in the application's options`;
 /** This is the remedy of VALIDATION_MISMATCH for an application that names no value. It has the name. */
 export const ALLOW_PROCESS = (a: string | number): string =>
   `have the operator add the process name "${a}" to the project`;

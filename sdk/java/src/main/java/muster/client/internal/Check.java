@@ -97,7 +97,7 @@ public final class Check {
     decided = true;
     project = "the project has the license item " + verdict.itemName;
     if (verdict.code != 0) {
-      throw Faults.refusal(verdict);
+      throw Mismatches.withRequest(Faults.refusal(verdict), setup.use);
     }
     try {
       if (setup.vendor != null) {

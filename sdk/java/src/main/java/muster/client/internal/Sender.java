@@ -82,7 +82,7 @@ final class Sender {
         }
         wish.note(answer);
         if (answer.code != Code.WRONG_PASSWORD.number || greeted) {
-          throw refusal(answer);
+          throw refusal(answer, device.setup.use);
         }
         link.forgetTicket(); // it may be of an earlier password than the license key has
         greeted = true;
@@ -270,7 +270,7 @@ final class Sender {
     boolean checkIn = request.type == Request.CHECK_IN;
     boolean ends = checkIn && (answer.stream == 0 || device.store.read(DeviceState::waitsForGrant));
     if (ends || !checkIn || Arrays.equals(request.use.encode(), device.use)) {
-      refusals.add(refusal(answer));
+      refusals.add(refusal(answer, checkIn ? request.use : device.setup.use));
     }
     return ends;
   }
@@ -410,7 +410,7 @@ final class Sender {
     if (own && (answer.type == Answer.GRANTED || answer.type == Answer.REFUSED)) {
       labelSent = answer.type == Answer.GRANTED && (labelSent || request.label != null);
       machineSent = true;
-      device.noRoom = answer.code == Code.LIMIT_EXCEEDED.number ? refusal(answer) : null;
+      device.noRoom = answer.code == Code.LIMIT_EXCEEDED.number ? refusal(answer, device.setup.use) : null;
       device.quotaUsedUp &= answer.type != Answer.GRANTED;
     } else if (request.type == Request.REPORT && answer.type == Answer.ACCEPTED) {
       device.quotaUsedUp = answer.quotaUsedUp;
@@ -432,7 +432,7 @@ final class Sender {
   }
 
   /** A code may have several causes. Where the device knows which one holds, the text names only that one. */
-  private MusterException refusal(Answer answer) {
+  private MusterException refusal(Answer answer, Use asked) {
     MusterException general = Faults.refusal(answer);
     boolean explained = !general.remedy().equals(Refusals.of(answer.code)[1]);
     Standing standing = device.standing();
@@ -440,10 +440,7 @@ final class Sender {
     boolean known = last != null && last.itemName().equals(answer.itemName);
     int way = known ? last.chargeWay : device.setup.use.chargeWay;
     boolean seats = Use.countsSeats(way) || !Use.metered(way) && answer.place.length > 0;
-    if (general.code() == Code.PRODUCT_MISMATCH) {
-      String text = "the project has no license for \"" + device.setup.use.product + '"';
-      return new MusterException(general.code(), text, general.remedy(), "");
-    } else if (general.code() == Code.LIMIT_EXCEEDED && Use.metered(way) && !explained) {
+    if (general.code() == Code.LIMIT_EXCEEDED && Use.metered(way) && !explained) {
       return new MusterException(general.code(), general.text(), Faults.LARGER_QUOTA, general.item());
     } else if (general.code() == Code.LIMIT_EXCEEDED && seats) {
       return Faults.refusal(answer, new String[] {Sentences.SEATS_TAKEN, Sentences.SEATS_TAKEN_REMEDY});
@@ -454,7 +451,7 @@ final class Sender {
       return new MusterException(general.code(), "the license has expired", Sentences.LICENSE_ENDED_REMEDY,
           general.item());
     }
-    return general;
+    return Mismatches.withRequest(general, asked);
   }
 
   private static MusterException inVain() {

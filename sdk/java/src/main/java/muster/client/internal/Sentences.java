@@ -26,6 +26,14 @@ public final class Sentences {
   /** This has the seconds waited and the last position. */
   public static final String NO_SEAT_CAME_FREE =
       "no seat came free within %s s; this device was at position %s of the queue";
+  /** This has the text of a mismatch, and the value that the application asked for. */
+  public static final String PASSED =
+      "%s; the application passed \"%s\"";
+  /** This replaces the text of a mismatch if the application left the option out. It has the option's name. */
+  public static final String NOT_PASSED =
+      "the application passed no %s, but the license needs one";
+  public static final String NOT_PASSED_REMEDY =
+      "pass the %s in the application's options";
   /** This is the remedy of VALIDATION_MISMATCH for an application that names no value. It has the name. */
   public static final String ALLOW_PROCESS =
       "have the operator add the process name \"%s\" to the project";
