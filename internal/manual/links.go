@@ -30,6 +30,13 @@ func (p *Page) setAnchor(n ast.Node, anchor string) {
 	p.anchors = append(p.anchors, anchor)
 }
 
+// makeTablesFocusable lets the keyboard scroll a table that is wider than the screen.
+func (p *Page) makeTablesFocusable() {
+	for _, table := range nodesOf[*tables.Table](p.tree) {
+		table.SetAttributeString("tabindex", []byte("0"))
+	}
+}
+
 // sizedPicture is HTML, because Markdown can't give a width. The renderer leaves all HTML out.
 var sizedPicture = regexp.MustCompile(`^<img src="(.+?)" width="(\d+)" alt="(.+?)">`)
 

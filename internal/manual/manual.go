@@ -101,6 +101,7 @@ func (m *Manual) add(name, folder string, source []byte) *Page {
 	}
 	p.setAnchors()
 	p.placePictures()
+	p.makeTablesFocusable()
 	m.pages = append(m.pages, p)
 	return p
 }
