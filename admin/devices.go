@@ -130,7 +130,7 @@ type Seat struct {
 }
 
 // IdleText says for how long the seat has been idle, or is "".
-func (s Seat) IdleText() string { return idleText(s.IdleSeconds) }
+func (s Seat) IdleText() string { return words.Idle(*cmp.Or(s.IdleSeconds, new(int64))) }
 
 // ClearedClones says how many devices are served again.
 type ClearedClones struct {

@@ -16,7 +16,6 @@ import (
 	"muster/internal/web/rest"
 	"muster/internal/words"
 	"muster/license"
-	"muster/protocol"
 )
 
 // SeatHolders lists the holders of the seats of an item [PLAN-3].
@@ -164,24 +163,10 @@ func (s *SeatHolder) unusedFor(days int, now int64) bool {
 	return !s.Freed && s.unusedSince <= now-int64(days)*calendar.DaySeconds
 }
 
-func (s *SeatHolder) idle() int64 {
-	if s.IdleSeconds == nil {
-		return 0
-	}
-	return *s.IdleSeconds
-}
-
-// idleText words the idle time of a seat, such as "idle for 9 minutes". It is "" for less than a slot, because a busy
-// application reports only once per slot.
-func idleText(seconds *int64) string {
-	if seconds == nil || *seconds < protocol.SlotSeconds {
-		return ""
-	}
-	return "idle for " + words.Length(*seconds-*seconds%60)
-}
+func (s *SeatHolder) idle() int64 { return *cmp.Or(s.IdleSeconds, new(int64)) }
 
 // IdleText says for how long the seat has been idle, or is "".
-func (s SeatHolder) IdleText() string { return idleText(s.IdleSeconds) }
+func (s SeatHolder) IdleText() string { return words.Idle(s.idle()) }
 
 // sort leaves the surplus, and the seats that are unused the longest.
 func (h *holders) sort(most int) {

@@ -1,12 +1,14 @@
 package hosts
 
 import (
+	"cmp"
 	"context"
 	"net/url"
 	"slices"
 	"strconv"
 	"time"
 
+	"muster/internal/words"
 	"muster/license"
 )
 
@@ -94,7 +96,12 @@ type Holder struct {
 	Surplus  bool      `json:"surplus,omitempty"`  // it is beyond the quota, and not renewed
 	Freed    bool      `json:"freed,omitempty"`    // its seat is free when its grant ends
 	Freeable bool      `json:"freeable,omitempty"` // the buyer can free this seat now
+	// For how long a floating seat has been held without reported use; missing if it is in use, or if that is not known.
+	IdleSeconds int64 `json:"idleSeconds,omitempty"`
 }
+
+// IdleText says for how long the seat has been idle, or is "".
+func (h Holder) IdleText() string { return words.Idle(h.IdleSeconds) }
 
 // device is a client UUID as the host knows it, in all projects.
 type device struct {
@@ -112,6 +119,7 @@ type seat struct {
 	Item, Project        string
 	Held, Surplus, Freed bool
 	Freeing              string // "" if it can't be freed; a host with muster 1.0 does not say
+	IdleSeconds          int64
 }
 
 // seatOn is the seat that the device holds on an item, the zero value if it holds none.
@@ -129,6 +137,7 @@ func (d *device) seatOn(p Project, item string) seat {
 func (d *device) in(p Project, item string) Holder {
 	st := d.seatOn(p, item)
 	h := Holder{Device: d.UUID, Surplus: st.Surplus, Freed: st.Freed, Freeable: st.Freeing != "" && !st.Freed}
+	h.IdleSeconds = st.IdleSeconds
 	for _, s := range d.Streams {
 		if s.Project != p.ID() {
 			continue
@@ -146,7 +155,8 @@ func (d *device) in(p Project, item string) Holder {
 // HoldersMax bounds a list of holders.
 const HoldersMax = 100
 
-// Holders returns the devices with a seat on an item, the longest unseen first. search is a part of a label, or "".
+// Holders returns the devices with a seat on an item, the longest idle or unseen first. search is a part of a label,
+// or "".
 func (l *Link) Holders(ctx context.Context, p Project, item, search string) ([]Holder, error) {
 	query := url.Values{
 		"project": {p.ID()}, "item": {p.License + "/" + item}, "state": {"held"}, "search": {search},
@@ -160,6 +170,8 @@ func (l *Link) Holders(ctx context.Context, p Project, item, search string) ([]H
 			holders = append(holders, h)
 		}
 	}
-	slices.SortStableFunc(holders, func(a, b Holder) int { return a.LastSeen.Compare(b.LastSeen) })
+	slices.SortStableFunc(holders, func(a, b Holder) int {
+		return cmp.Or(cmp.Compare(b.IdleSeconds, a.IdleSeconds), a.LastSeen.Compare(b.LastSeen))
+	})
 	return holders, err
 }

@@ -43,6 +43,15 @@ func Length(seconds int64) string {
 	return ""
 }
 
+// Idle words the idle time of a floating seat: "idle for 9 minutes". It is "" below three minutes, because a busy
+// application reports only so often.
+func Idle(seconds int64) string {
+	if seconds < 3*60 {
+		return ""
+	}
+	return "idle for " + Length(seconds)
+}
+
 // Plural is a number with its word: "1 device", "2 devices".
 func Plural(n any, singular, plural string) string {
 	if fmt.Sprint(n) == "1" {
