@@ -293,3 +293,12 @@ func TestAPIJSON(t *testing.T) {
 		t.Errorf("key %+v, %v", key, err)
 	}
 }
+
+func TestImportOffersLabels(t *testing.T) {
+	c := newCLI(t)
+	c.ok(words("import "+c.file), "--device-labels")
+	c.okWith(string(c.license("1002", 1)), words("import - --new-project Named --device-labels"), "imported")
+	if p := c.p.Store.Core.Catalog().Projects; p[1].DeviceLabels || !p[2].DeviceLabels {
+		t.Errorf("labels are allowed: %v and %v, want them only with the flag", p[1].DeviceLabels, p[2].DeviceLabels)
+	}
+}
