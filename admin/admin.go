@@ -133,6 +133,7 @@ func New(c Config) *Admin {
 		zones, company, a.backups,
 		&vendorKeyAPI{p}, &licenseFileAPI{p}, &itemAPI{p}, &disputeAPI{p}, &statementAPI{p}, &projectAPI{p, secrets},
 		&keyAPI{p, keys, secrets}, &deviceAPI{p}, &auditAPI{p}, &undoAPI{p, a.api}, &statisticAPI{p},
+		&deviceUseAPI{p},
 		&reportAPI{p, company}, &eventAPI{p, a.events}, signOn, &clusterAPI{p, keys}, &alertAPI{a.alerting, secrets},
 		a.activations, &remoteAPI{p}, &deviceLicenseAPI{p}, &erasureAPI{p},
 	}

@@ -162,10 +162,7 @@ func (l *alerting) alertMeasures(ctx context.Context, cat *catalog.Catalog) ([]a
 		}
 		r.EndTurn()
 		list = append(list, r.Copies())
-		for p := range catalog.All(cat.Projects) {
-			m := r.Failures(p)
-			r.AfterTurn(func() { list = append(list, m) })
-		}
+		list = append(list, r.Failures()...)
 	})
 	return list, err
 }

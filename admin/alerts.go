@@ -97,7 +97,7 @@ type AlertThresholds struct {
 	DailySeats []uint64 `json:"dailySeats" api:"optional"`
 	Uses       []uint64 `json:"uses" api:"optional"`    // percents of the quota of scans or pages, 1 to 1,000
 	Overuse    []uint64 `json:"overuse" api:"optional"` // percents of the overuse budget, 1 to 1,000
-	// Percents of a project's requests that were refused in 24 hours, 1 to 100.
+	// Percents of a project's devices that were refused in 24 hours, 1 to 100.
 	Failures []uint64 `json:"failures" api:"optional"`
 	// How many different devices must have asked before failures cause an alert.
 	FailureDevicesMin uint64   `json:"failureDevicesMin" api:"optional"`

@@ -320,8 +320,11 @@ func TestAlertFailures(t *testing.T) {
 	if c := b.check(); len(c.Alerts) > 0 {
 		t.Errorf("of 19 devices: %+v", c)
 	}
+	for range 1100 { // retries count once
+		denied(0)
+	}
 	b.scans(project, 1) // the twentieth device, which is served
-	want := []MetThreshold{{alerts.Failures, project, 80, "19 of 20 authorizations failed in 24 hours (95 %), of 20 devices", ""}}
+	want := []MetThreshold{{alerts.Failures, project, 80, "19 of 20 devices refused in 24 hours (95 %)", ""}}
 	if c := b.check(); !slices.Equal(c.Alerts, want) {
 		t.Errorf("19 of 20: %+v", c)
 	}

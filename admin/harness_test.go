@@ -43,6 +43,7 @@ type bed struct {
 	patterns *http.ServeMux // of all routes
 
 	lastReport protocol.Request
+	tags       uint32 // that applications have used
 }
 
 func newBed(t *testing.T, options ...func(*engine.Config)) *bed {

@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"muster/engine"
-	"muster/internal/words"
 	"muster/license"
 )
 
@@ -46,7 +45,7 @@ func (b *bed) deny(times int) {
 	})
 }
 
-func TestLostRefusals(t *testing.T) { // [SOLD-5]
+func TestRefusalsOutlastTheirRecords(t *testing.T) { // [SOLD-5]
 	for name, days := range map[string][]int{"busy day": {1100}, "full table": {0, 1000, 1000, 1000}} {
 		t.Run(name, func(t *testing.T) {
 			b := newBed(t, func(c *engine.Config) { c.RecordsMax = 16 })
@@ -59,24 +58,22 @@ func TestLostRefusals(t *testing.T) { // [SOLD-5]
 				b.Time = b.Time.AddDate(0, 0, 1)
 			}
 			row := answerOf[Report](b, "report?period=2026-11").Items[1]
-			if row.RefusedText() != NotKnown || row.Suggested != 0 || row.Advice == "nothing to do" {
-				t.Errorf("got %+v, want no number and no suggestion", row)
+			if row.RefusedText() != "1" || row.Suggested != 2 {
+				t.Errorf("got %+v, want 1 refused and 2 suggested", row)
 			}
-			b.tableHas("report?period=2026-11", ",not known\n")
-			if needed := answerOf[Item](b, "items/1001/device-yearly").QuotaNeeded; !needed.Incomplete {
-				t.Errorf("got %+v, want it incomplete", needed)
-			}
-			if list := answerOf[RefusedDevices](b, "refused-devices"); list.KnownFrom < "2026-11-24" {
-				t.Errorf("got %+v, want a day after the refusal", list)
+			b.wantNeeded("1001/device-yearly", 2)
+			if list := answerOf[RefusedDevices](b, "refused-devices"); len(list.Devices) != 1 || list.KnownFrom != "" {
+				t.Errorf("got %+v, want the refused device", list)
 			}
 		})
 	}
 }
 
-// Denials are given up last, so the report stays exact while reports of devices are lost.
+// Without use by device, only records can be rejected. The report stays exact while they are lost.
 func TestLostReports(t *testing.T) { // [SOLD-5]
 	b := newBed(t, func(c *engine.Config) { c.RecordsMax = 16 })
 	project := b.withOneSeat()
+	b.call(localToken, "PUT", "/api/v1/server/device-use", jsonBody(`{"enabled": false}`), ok, nil)
 	for range 20 {
 		b.scans(project, 1)
 		b.Time = b.Time.AddDate(0, 0, 1)
@@ -95,7 +92,7 @@ func TestLostReports(t *testing.T) { // [SOLD-5]
 	p := b.refused(localToken, "POST", reject, firstDay, http.StatusConflict, "conflict")
 	var rejected RejectedUse
 	b.call(localToken, "POST", reject, jsonBody(`{"from": "2026-11-23T00:00:00Z"}`), ok, &rejected)
-	if rejected.KnownFrom == "" || !strings.Contains(p.Detail, words.Date(rejected.KnownFrom)) {
+	if rejected.KnownFrom == "" || !strings.Contains(p.Detail, RecordsNote(rejected.KnownFrom)) {
 		t.Errorf("got %+v and %q, want the first complete day in both", rejected, p.Detail)
 	}
 }

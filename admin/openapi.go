@@ -94,6 +94,7 @@ var reportQuery = rest.Query{
 	rest.Param("period", "A month (2026-11), a quarter (2026-Q4), a year (2026), or term for the time since each "+
 		"item's start; default: the last whole month."),
 	itemsParam, rest.Param("byProject", "With true, each item also has the use of its projects."),
+	rest.Param("rows", "The rows of a CSV file or spreadsheet: items (the default) or projects."),
 	rest.After, listLimit, rest.Format,
 }
 

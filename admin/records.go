@@ -2,6 +2,7 @@ package admin
 
 import (
 	"net/http"
+	"time"
 
 	"muster/admin/usage"
 	"muster/engine"
@@ -70,8 +71,10 @@ func (a *statisticAPI) showRecords(w http.ResponseWriter, r *http.Request) error
 
 // RecordsNote is a sentence, without its stop, about the field knownFrom of an answer; "" if that is missing.
 func RecordsNote(knownFrom string) string {
-	if knownFrom == "" {
+	first, err := time.Parse(time.DateOnly, knownFrom)
+	if err != nil {
 		return ""
 	}
-	return "the server no longer has all single records from before " + words.Date(knownFrom) + ", so there may have been more"
+	return "the server no longer has all single records of " + words.Day(first.AddDate(0, 0, -1)) +
+		" and earlier days, so there may have been more"
 }

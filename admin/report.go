@@ -44,7 +44,11 @@ func (a *reportAPI) showReport(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	report, err := a.readReport(r.Context(), cat, q.Get("period"), page, byProject)
+	rows := q.Get("rows")
+	if rows != "" && rows != "items" && rows != "projects" {
+		return web.BadParameter("rows", rows, "items or projects")
+	}
+	report, err := a.readReport(r.Context(), cat, q.Get("period"), page, byProject || rows == "projects")
 	if err != nil {
 		return err
 	}
@@ -55,6 +59,9 @@ func (a *reportAPI) showReport(w http.ResponseWriter, r *http.Request) error {
 	report.Company, report.Next = company.Name, next
 	if q.Get("after") == "" {
 		report.Renewals = usage.RenewalsOf(cat, items, report.Made)
+	}
+	if rows == "projects" {
+		return web.WriteTable(w, r, report, "muster-report-by-project-"+report.Period, true, report.ProjectRows)
 	}
 	return web.WriteTable(w, r, report, "muster-report-"+report.Period, true, report.Rows)
 }

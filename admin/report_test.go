@@ -87,8 +87,8 @@ func TestReportOfFullItem(t *testing.T) {
 	}
 }
 
-// Records of refused devices are gone after 35 days: then a report does not say that there was none. [PLAN-6]
-func TestReportOfForgottenRefusals(t *testing.T) {
+// A report knows the refused devices after their records are gone. [PLAN-6]
+func TestReportOfOldRefusals(t *testing.T) {
 	b := newBed(t) // on November 23
 	var imported ImportResult
 	b.call(localToken, "POST", "/api/v1/license-files", text(b.licenseText("1001", "2001", func(f *license.File) {
@@ -106,14 +106,14 @@ func TestReportOfForgottenRefusals(t *testing.T) {
 		t.Errorf("on the same day: %+v", r)
 	}
 	b.Time = b.Time.AddDate(0, 0, 60)
-	if r := seats("2026-11"); r.RefusedText() != "not known" || strings.Contains(r.Advice, "nothing to do") {
+	if r := seats("2026-11"); r.RefusedText() != "1" || strings.Contains(r.Advice, "nothing to do") {
 		t.Errorf("after two months: %+v", r)
 	}
 	if r := seats("2026-12"); r.RefusedText() != "0" || r.Advice != "nothing to do" {
 		t.Errorf("nobody was refused in December: %+v", r)
 	}
 	b.device(imported.Project, yearly(2))
-	if r := seats("term"); r.RefusedText() != "at least 1" {
+	if r := seats("term"); r.RefusedText() != "1" {
 		t.Errorf("refused again: %+v", r)
 	}
 }

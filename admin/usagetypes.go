@@ -7,8 +7,10 @@ type (
 	ChosenReport   = usage.ChosenReport
 	DataLine       = usage.DataLine
 	DataTotal      = usage.DataTotal
+	DeviceUse      = usage.DeviceUse
 	Forecast       = usage.Forecast
 	ItemReport     = usage.ItemReport
+	OtherUse       = usage.OtherUse
 	ProjectUse     = usage.ProjectUse
 	QuotaNeeded    = usage.QuotaNeeded
 	QuotaStep      = usage.QuotaStep
@@ -21,8 +23,13 @@ type (
 	Statistics     = usage.Statistics
 	TimeRange      = usage.TimeRange
 	Totals         = usage.Totals
+	UseByDevice    = usage.UseByDevice
+	UseSums        = usage.UseSums
 	Waits          = usage.Waits
 )
 
 // NotKnown replaces a number whose history the server no longer has.
 const NotKnown = usage.NotKnown
+
+// HistoryDays is for how many days single records are kept.
+const HistoryDays = usage.HistoryDays

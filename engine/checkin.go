@@ -52,15 +52,20 @@ func (c *Core) refuseOrQueue(d *Decision, p *catalog.Project, m match, stream ui
 	if in := d.Request.CheckIn; in.Wait > 0 && in.BorrowUntil == 0 && len(m.full) > 0 && c.Agreed() >= queuesSince {
 		w, known = c.enqueue(d, p, m.full)
 	}
-	if w != nil && m.item != m.full[0] && m.cause != protocol.CauseIdle {
-		m = refusing(protocol.LimitExceeded, m.full[0])
+	if w != nil {
+		w.byShare = !m.overQuota
+		c.countWaiter(w)
 	}
+	if w != nil && m.item != m.full[0] && m.cause != protocol.CauseIdle {
+		m.item, m.shortage = m.full[0], shortage{code: protocol.LimitExceeded}
+	}
+	c.noteShortage(d, p, m)
 	if w == nil {
 		c.refuseCheckIn(d, m, stream)
 	} else {
 		c.answerCheckIn(d, m, stream)
 		if !known {
-			c.deny(d.Project, m.shortage, d.Reply.Detail.Item, d.Request.UUID)
+			c.denyCheckIn(d, m.shortage)
 		}
 		c.queues.tellPlace(d.Reply.Detail, w)
 	}
@@ -130,7 +135,7 @@ func (c *Core) admit(p *catalog.Project, d *Decision, row *deviceRow) protocol.C
 func (c *Core) refuseCheckIn(d *Decision, m match, stream uint32) {
 	c.answerCheckIn(d, m, stream)
 	if d.Reply.Detail.LabelMark != protocol.LabelNow {
-		c.deny(d.Project, m.shortage, d.Reply.Detail.Item, d.Request.UUID)
+		c.denyCheckIn(d, m.shortage)
 	}
 }
 
@@ -195,6 +200,9 @@ func (c *Core) seatDevice(d *Decision, p *catalog.Project, m match, row uint32, 
 		c.noteMachine(d, proven)
 	}
 	c.dequeue(d, m)
+	c.endRefusal(refusalKey{d.Request.UUID, p.Ordinal}, m.item)
+	c.endShortages(d.Request.UUID, p, m.item)
+	c.supersede(&d.Request.UUID, m.item.Ordinal)
 	c.watchIdle(p, m, d.Request.UUID)
 	take := c.takeSeat
 	if protocol.IsUser(d.Request.UUID) && m.item.TakesSeats() {
@@ -208,6 +216,7 @@ func (c *Core) seatDevice(d *Decision, p *catalog.Project, m match, row uint32, 
 	e.apply(c)
 	c.shares.touch(c.shares.items[m.item.Ordinal])
 	c.tally.add(p.Ordinal, protocol.OK)
+	c.bookHeld(&d.Request.UUID, m.item)
 	c.raisePeaks(m.item, uint32(st.project))
 	return st
 }

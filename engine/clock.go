@@ -35,6 +35,9 @@ func (c *Core) SetBack(to int64) error {
 		}
 	}
 	c.reviveShortened(to / 1e9)
+	if c.counting.began.Load() {
+		c.write(&useSetBackEffect{c.second, uint32(to / 1e9)})
+	}
 	c.body = e.append(c.body)
 	e.apply(c)
 	c.shares.resumePeaks()

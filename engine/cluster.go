@@ -105,13 +105,14 @@ func (c *Core) Needs() license.Release {
 	if c.reusesRows() && (full || c.slotTable.Rows() > 0) {
 		needs = max(needs, reuseSince)
 	}
-	if c.HasPackedSlots() {
-		needs = max(needs, releaseOf(effSlotsPacked))
+	if c.NeedsNewFormat() {
+		needs = max(needs, license.Release7)
 	}
 	return max(needs, c.Edit.LicensesNeed())
 }
 
-// newerEffect is one that not every release with clusters knows. Core.write alone writes it.
+// newerEffect is one that not every release with clusters knows. Core.write writes it, unless it belongs to
+// the counting that counting.go switches on as a whole.
 type newerEffect interface {
 	effect
 	append(b []byte) []byte
@@ -126,6 +127,8 @@ func releaseOf(kind uint8) license.Release {
 		return license.Release4
 	case effSlotsPacked:
 		return license.Release7
+	case effUseRow, effUse, effHeld, effUseSettled, effUseDeleted, effRefusal, effShortage, effUseSetBack:
+		return CountingSince
 	}
 	if kind <= effNoLabels {
 		return license.Release2 // the first one with clusters

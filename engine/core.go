@@ -28,6 +28,10 @@ type Config struct {
 	CountersMax uint32
 	// RecordsMax bounds the pages of records. The default (0) is [DetailPagesMax].
 	RecordsMax uint32
+	// UseRowsMax bounds the use by device. The default (0) is [UseRowsMax].
+	UseRowsMax uint32
+	// RefusedMax bounds the refused devices that are remembered. The default (0) is [RefusedMax].
+	RefusedMax uint32
 	// LeaseMaxSeconds shortens the seats and grants of concurrent and server items; 0: it does not [TOOL-4].
 	LeaseMaxSeconds int64
 	// Alloc returns zeroed memory for pages, outside the Go heap if possible. Required.
@@ -55,17 +59,22 @@ type Core struct {
 	idle          idleWatch      // idle.go: since when floating seats are held
 	surplus       surplusWatch   // surplus.go: the seats beyond a limit
 	seatLists     seatListBudget // seatlist.go
+	uses          useIndex       // usetable.go: use by device
+	counting      counting       // counting.go
 	tally         tallies        // tallies.go
 	cluster       clusterState   // cluster.go: the epoch, and the release that all nodes run
 
 	config    Config
 	objects   catalog.Objects
 	catalog   *catalog.Catalog                // that decisions go by
+	catalogs  uint64                          // how many there have been
 	published atomic.Pointer[catalog.Catalog] // that other goroutines read
 
 	// Derived from the tables, see derive.
 	byUUID       *table.Index
 	slotIndex    slotIndex
+	refusals     recentRows[refusalKey]
+	shortages    recentRows[seatKey]
 	labelRows    map[uint32]uint32 // first row of a device's label, by its primary row
 	leavingSeats []place           // see releaseLeavingSeats
 	starts       []serverStart     // see starts.go
@@ -102,7 +111,9 @@ func New(config Config) *Core {
 		c.config.DevicesMax = DevicesMax
 	}
 	c.counters.state, c.shares.state, c.records.state, c.ledger.state = &c.state, &c.state, &c.state, &c.state
-	c.slotIndex.state = &c.state
+	c.slotIndex.state, c.uses.state = &c.state, &c.state
+	c.config.RefusedMax = cmp.Or(config.RefusedMax, RefusedMax)
+	c.uses.limits = [useGroups]uint32{cmp.Or(config.UseRowsMax, UseRowsMax), c.config.RefusedMax}
 	c.queues = queues{state: &c.state, key: &c.config.TokenKey}
 	c.loans = loans{state: &c.state, objects: &c.objects}
 	c.counters.limit, c.counters.oldLimit = cmp.Or(config.CountersMax, CounterRowsMax), CounterRowsMax
@@ -110,7 +121,8 @@ func New(config Config) *Core {
 	c.counters.shares, c.records.counters, c.shares.byScope = &c.shares, &c.counters, map[Scope]*share{}
 	c.tables = table.NewSet(config.Alloc, // in the order of their numbers
 		&c.metaTable, &c.deviceTable, &c.seatTable, &c.counterTable, &c.slotTable,
-		&c.detailTable, &c.minuteTable, &c.labelTable, &c.creditTable, &c.machineTable)
+		&c.detailTable, &c.minuteTable, &c.labelTable, &c.creditTable, &c.machineTable,
+		&c.useTable, &c.refusalTable, &c.shortageTable)
 	return c
 }
 
@@ -178,7 +190,7 @@ func (c *Core) Follow(last uint64) error {
 
 // StopLeading says that entries are replayed again from now on, and no more decided.
 func (c *Core) StopLeading() {
-	c.leading, c.body = false, nil
+	c.leading, c.body, c.idle = false, nil, idleWatch{}
 	c.queues.clear()
 }
 
@@ -208,6 +220,7 @@ func (c *Core) Lead() {
 	c.leading, c.started = true, c.index+1
 	c.counters.separatedAt, c.counters.notesFrom = uint32(c.counters.value(separatedAtKey, 0)), 0
 	c.shares.resumePeaks()
+	c.counting.began.Store(c.counters.value(countingKey, countingFrom) != 0)
 	clear(c.refusedAsks)
 	c.surplus.reset()
 }
@@ -224,6 +237,9 @@ func (c *Core) derive() {
 	c.indexLabels()
 	c.indexDevices()
 	c.indexShares()
+	c.uses.indexAll()
+	c.indexRefusals()
+	c.indexShortages()
 	c.indexCredits()
 	c.loans.indexAll()
 	c.queues.clear()
@@ -254,6 +270,9 @@ func (c *Core) indexDevices() {
 		c.byUUID.Add(&d.uuid, n, &c.deviceTable)
 		c.shares.countSeat(&d.seat)
 		c.noteWaiting(place(n), &d.seat)
+		if d.moreSeats != 0 {
+			c.indexSuperseded(c.seatsOfRow(n))
+		}
 	}
 	for n := range c.seatTable.Rows() {
 		for i := range c.seatRow(n).seats {
@@ -270,10 +289,12 @@ func (c *Core) Begin(wall int64, buffer []byte) {
 	c.begin(c.index+1, max(wall, c.time))
 	c.body = buffer
 	c.grants.reset()
+	c.beginCounting()
 	c.closeMinute()
 	c.followPeriods()
 	if c.leading {
 		c.upgradeHistory()
+		c.sweepQueues()
 	}
 	c.passSeats()
 	if len(c.leavingSeats) > 0 && c.leading {
@@ -281,7 +302,6 @@ func (c *Core) Begin(wall int64, buffer []byte) {
 	}
 	if c.leading {
 		c.endCredits()
-		c.sweepQueues()
 		c.passLoans()
 		c.markSurplus()
 	}
@@ -302,6 +322,7 @@ func (c *Core) Close() []byte {
 		c.index--
 		return nil
 	}
+	c.markCounting()
 	c.applyTime(c.time)
 	return c.body
 }
@@ -348,6 +369,7 @@ func (c *Core) openCatalog() (err error) {
 func (c *Core) seeEdits() {
 	if now := c.Edit.Current(); now != c.catalog {
 		c.catalog = now
+		c.catalogs++
 		c.tally.grow(len(now.Projects))
 		c.turnPeriods()
 	}

@@ -11,16 +11,19 @@ import (
 // Spans of a counter key, frozen. Spans from spanSeries on are series, see
 // [Measure] and [Grain].
 const (
-	spanTotal    = 0 // since the beginning
-	spanDenials  = 1 // since the beginning; module is the code
-	spanFreed    = 2 // seats that were free before their grants ended, bucket is the day
-	spanDisputed = 3 // counts above the ceiling: see pace.go
-	spanCredit   = 4 // what is set aside for devices: see credit.go
-	spanShared   = 5 // totals that are shared with another part of the cluster: see uncounted.go
-	spanFirst    = 6 // a first report after a separation: see uncounted.go
-	spanQueue    = 7 // waiting for an item's seats: see queue.go
-	spanHistory  = 8 // which history is missing: see history.go
-	spanSeries   = 256
+	spanTotal          = 0  // since the beginning
+	spanDenials        = 1  // since the beginning; module is the code
+	spanFreed          = 2  // seats that were free before their grants ended, bucket is the day
+	spanDisputed       = 3  // counts above the ceiling: see pace.go
+	spanCredit         = 4  // what is set aside for devices: see credit.go
+	spanShared         = 5  // totals that are shared with another part of the cluster: see uncounted.go
+	spanFirst          = 6  // a first report after a separation: see uncounted.go
+	spanQueue          = 7  // waiting for an item's seats: see queue.go
+	spanHistory        = 8  // which history is missing: see history.go
+	spanItemDenials    = 9  // like spanDenials, by project and item
+	spanShortages      = 10 // distinct devices that found no room: see shortages.go
+	spanDisputedModule = 11 // undecided counts of a day and a module: see pace.go
+	spanSeries         = 256
 )
 
 // Values of a total row. Rows of an item alone (project 0) bound its quota; a
@@ -235,6 +238,8 @@ const (
 	QueuePeak                     // the most that waited at a time, likewise
 	NotReported                   // uses of credits that ended on a day, by project and item; older releases kept few days
 	Rejected                      // uses of a day that the operator rejected, by project and item; older releases kept no day
+	ItemDenials                   // Denials by project, item and code
+	Demand                        // an item's part of the most seats that its pool needed at a time: see [DemandPart]
 	Measures
 )
 

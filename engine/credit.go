@@ -75,10 +75,18 @@ func (c *Core) setCredit(row uint32, to creditRow) {
 	}
 	aside, late := before.charges()
 	e.setAside, e.notReported = to.charges()
-	c.countOnDay(e.project, e.item, NotReported, before.lastDay(), -int64(late))
-	c.countOnDay(e.project, e.item, NotReported, to.lastDay(), int64(e.notReported))
+	c.countNotReported(&before, before.lastDay(), -int64(late))
+	c.countNotReported(&to, to.lastDay(), int64(e.notReported))
 	e.setAside, e.notReported = e.setAside-aside, e.notReported-late
 	c.putCredit(e)
+}
+
+// countNotReported charges uses of a credit to a day and to its device. A negative n takes some back.
+func (c *Core) countNotReported(r *creditRow, day uint32, n int64) {
+	if n != 0 {
+		c.countOnDay(r.project, r.item, NotReported, day, n)
+		c.countUse(useKeyOf(&c.device(r.stream).uuid, r.project, r.item), day, useBooked, n)
+	}
 }
 
 func (c *Core) putCredit(e creditEffect) {
@@ -95,7 +103,7 @@ func (c *Core) forgetCredits(stream uint32) {
 	for next := c.creditIndex.first[stream]; next != 0; next = c.creditIndex.first[stream] {
 		r := c.credit(next - 1)
 		aside, _ := r.charges()
-		c.countOnDay(r.project, r.item, NotReported, c.day(), int64(aside))
+		c.countNotReported(r, c.day(), int64(aside))
 		c.putCredit(creditEffect{row: next - 1, project: r.project, item: r.item, setAside: -aside, notReported: aside})
 	}
 }

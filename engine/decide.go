@@ -173,22 +173,6 @@ func (c *Core) answerRefused(d *Decision, code protocol.Code, item *catalog.Item
 	}
 }
 
-// Deny records a denial [STAT-4]: of a project and an item, 0 if they are not
-// known, and a client UUID.
-func (c *Core) Deny(project uint32, code protocol.Code, item uint32, uuid [16]byte) {
-	c.deny(project, shortage{code: code}, item, uuid)
-}
-
-func (c *Core) deny(project uint32, why shortage, item uint32, uuid [16]byte) {
-	c.seeEdits()
-	e := deniedEffect{project: project, code: uint16(why.code), item: uint16(item), cause: uint16(why.cause), uuid: uuid}
-	e.find(c)
-	e.record = c.records.nextRecord(DenialRecords, project)
-	c.body = e.append(c.body)
-	e.apply(c)
-	c.tally.add(project, why.code)
-}
-
 func (c *Core) busy(d *Decision, milliseconds uint32) {
 	d.detail(protocol.KindBusy).RetryAfter = milliseconds
 }

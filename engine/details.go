@@ -174,9 +174,11 @@ func (c *Core) nextReport(project uint32) (at uint32) {
 	return c.records.nextIn(r, k)
 }
 
-func (c *Core) keeps(r *record) bool {
+func (c *Core) keeps(r *record) bool { return r.slot&^recordSlot == 0 && c.isLarge(r) }
+
+func (c *Core) isLarge(r *record) bool {
 	item := c.catalog.ItemAt(uint32(r.item))
-	return item != nil && item.Quota > 0 && item.ChargeWay.Metered() && r.slot&^recordSlot == 0 && uint64(r.count) > item.Quota/keptShare
+	return item != nil && item.Quota > 0 && item.ChargeWay.Metered() && uint64(r.count) > item.Quota/keptShare
 }
 
 // of finds a ring that is written to, today's without hashing.
@@ -233,8 +235,8 @@ func (l *records) firstUsual() uint32 { return max(l.day(), detailDays) - detail
 
 const anyDay = 1 << 16
 
-// leastNeededPage is the page that a full table gives up. Denials outlast the other kinds: they alone say who was
-// refused. Today's pages go last, so that a report can still be rejected.
+// leastNeededPage is the page that a full table gives up. Denials outlast the other kinds: they alone say when a device
+// was refused. Today's pages go last, so that a report can still be rejected.
 func (l *records) leastNeededPage() (page uint32, found bool) {
 	for _, end := range [...]uint32{l.day(), anyDay} {
 		if n, ok := l.oldestPage(end, AuthorizationRecords, ReportRecords); ok {
@@ -295,7 +297,7 @@ type Record struct {
 	Item   uint32 // ordinal, 0: of no item
 	Slot   uint32 // that a report's first line names
 	Count  uint32 // scans or pages of a report, instances of an authorization
-	Module uint16 // ordinal of a report's module, 0: none in particular
+	Module uint16 // ordinal of a report's module, 0: none in particular, or [SeveralModules]
 	Code   Code   // of a denial
 	Cause  Cause  // of a denial; older releases kept none
 	// Of a report: above the ceiling, or rejected after it was counted.
@@ -329,4 +331,22 @@ func (c *Core) Records(kind RecordKind, project, day uint32) []Record {
 	}
 	slices.SortStableFunc(out, func(a, b Record) int { return cmp.Compare(b.Time, a.Time) }) // some are kept longer
 	return out
+}
+
+// LostRecord is the unix second up to which a project's day may have lost records of a kind to newer ones, or 0.
+func (c *Core) LostRecord(kind RecordKind, project, day uint32) int64 {
+	r := c.records.rings.all[ringKey{project, uint16(day), kind}]
+	if r == nil || c.records.recordAt(r, ringRecords-1) == nil {
+		return 0
+	}
+	oldest := uint32(0)
+	for n := range uint32(keptMost + 1) { // large reports outlast newer ones
+		if rec := c.records.recordAt(r, (r.next+n)%ringRecords); rec != nil {
+			oldest = max(oldest, rec.time)
+			if kind != ReportRecords || !c.isLarge(rec) {
+				break
+			}
+		}
+	}
+	return int64(oldest)
 }

@@ -233,6 +233,7 @@ func (c *Core) IssueDeviceLicense(l DeviceLicense) (DeviceLicense, error) {
 	}
 	c.seatDevice(d, p, m, row, true)
 	c.countAccepted(lineKey{project: l.Project, item: l.Item, slot: Slot.At(cmp.Or(l.Ahead, c.now))}, l.Uses)
+	c.countUse(useKeyOf(&d.Request.UUID, l.Project, l.Item), Day.At(cmp.Or(l.Ahead, c.now)), useBooked, int64(l.Uses))
 	l.Serial = c.objects.NextID(catalog.ObjectDeviceLicense)
 	data, _ := json.Marshal(l) // numbers and a text
 	c.PutObject(catalog.ObjectKey{Kind: catalog.ObjectDeviceLicense, ID: l.Serial}, data)

@@ -27,7 +27,7 @@
 // rules (admit), and looks for an item (find): terms first ([catalog.Project.Permits]), then quota (room).
 // authorize writes the outcome as effects: a stream row if the device has none, its seat, the counters, a
 // record among the latest ones, and a leaf in the batch's tree of grants. Close adds the tree's root; its
-// signature makes all grants of the batch good. What is refused leaves one effect, the denial.
+// signature makes all grants of the batch good. What is refused leaves no stream, only its denial.
 //
 // A report is the hot path: no allocation, no index. Its stream number is its row. next
 // checks token and sequence: the next number is taken, the last one again is answered
@@ -55,6 +55,7 @@
 //   - share: what is used of an item through one project [PRJ-7].
 //   - credit: uses of an item that are set aside for a stream before they happen [SCAN-4].
 //   - loan: why a seat is held without contact: it is borrowed, or has a device license.
+//   - pool: items whose quotas add up; demand: their held, awaited and refused seats [STAT-7].
 //   - slot: three minutes of the UTC day; hour and day have their usual meaning.
 //   - series: a measure by slot, hour or day [STAT-1]; total: since the beginning.
 //   - detail: one of the latest reports, authorizations or denials.
@@ -70,7 +71,7 @@
 //   - limits.go, retention.go, reuse.go, aging.go: which rows a full table reuses; history.go: what is missing then
 //   - seats.go, shares.go, expiries.go, slots.go, peaks.go: who holds seats, and what counts against the quota
 //   - slotrows.go, slotindex.go: in which slots each seat was counted
-//   - credit.go, pace.go, withdraw.go: uses that are set aside, above the ceiling, or rejected afterwards
+//   - credit.go, pace.go, withdraw.go, rejection.go: uses that are set aside, above the ceiling, or rejected afterwards
 //   - queue.go, waiting.go, offers.go: the queues, what check-ins do with them, and the seats that are kept for waiters
 //   - surplus.go, ranking.go: the seats beyond a smaller limit; moves.go: seats that change their project
 //   - freeing.go, vacancies.go, predecessors.go: seats that are freed by hand, and devices that come back
@@ -81,6 +82,8 @@
 //   - ledger.go, statement.go, starts.go: the ledger, usage statements, other copies of the server's data
 //   - cluster.go, uncounted.go: epochs, upgrades node by node, counts of a part that was cut off
 //   - statistics.go, tallies.go, details.go, devices.go, labels.go, edits.go: what operators read and change
+//   - refusals.go, shortages.go, demand.go: who was refused, who found no room, and how many seats were needed
+//   - deviceuse.go, usetable.go: use by device; counting.go: since when these are counted
 //   - erasure.go: the erasure of names in a project
 //
 // docs/internals/ARCHITECTURE.md says what other packages do.

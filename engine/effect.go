@@ -41,6 +41,14 @@ const (
 	effDisputed    = 28 // a report had counts above the ceiling
 	effWithdraw    = 29 // a report was rejected after it was counted
 	effSlotsPacked = 30 // two rows of a seat's slots were packed into one
+	effUseRow      = 31 // a device got a row in a day or month
+	effUse         = 32 // something was counted for a device
+	effHeld        = 33 // how long a device holds a seat
+	effUseSettled  = 34 // the disputes of an item's devices were decided
+	effUseDeleted  = 35 // use by device was switched off
+	effRefusal     = 36 // a device's latest refusal
+	effShortage    = 37 // an item had no room for a device
+	effUseSetBack  = 38 // use by device and refusals follow a clock that is set back
 )
 
 // EntryKind is the journal entry kind of a batch of effects.
@@ -127,7 +135,7 @@ func newEffect(kind uint8) effect {
 	case effMachine:
 		return &machineEffect{}
 	}
-	return nil
+	return newUseEffect(kind)
 }
 
 var le = binary.LittleEndian
@@ -171,6 +179,11 @@ func (c *Core) replayOne(r *reader) error {
 				e.detail = c.editSeat(e.place).detail
 			}
 			e.find(c)
+			e.apply(c)
+		}
+	case effUse:
+		e := useEffect{}
+		if e.read(r); !r.short {
 			e.apply(c)
 		}
 	case effStep:

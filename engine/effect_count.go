@@ -344,4 +344,7 @@ func (e *authorizedEffect) apply(c *Core) {
 		}
 	}
 	*c.records.editRecord(e.record) = record{uuid: c.device(e.row).uuid, time: c.second, item: uint16(e.item), count: e.instances}
+	if c.derived && !c.leading { // the leader does it before the seat is taken
+		c.supersede(&c.device(e.row).uuid, e.item)
+	}
 }

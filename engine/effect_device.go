@@ -131,6 +131,7 @@ func (e *seatEffect) apply(c *Core) {
 	if c.derived {
 		if s.item != 0 {
 			c.shares.seatEnds(s.item, uint32(s.project), s.activeUntil, -s.occupies())
+			c.shares.items[s.item].demand.followSeat(e.place, &e.seat)
 		}
 		c.shares.countSeat(&e.seat)
 	}

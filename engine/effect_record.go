@@ -141,7 +141,7 @@ func (e *disputedEffect) apply(c *Core) {
 
 // withdrawEffect says that the operator rejected a report after it was counted.
 type withdrawEffect struct {
-	record        uint32 // place among the latest reports
+	record        uint32 // place among the latest reports; since Release7 also noRow, for uses without a record
 	slot          uint32 // of the record, with its flags after it
 	project, item uint32
 	n             uint64
@@ -167,7 +167,9 @@ func (e *withdrawEffect) find(c *Core) {
 }
 
 func (e *withdrawEffect) apply(c *Core) {
-	(*recordRow)(c.detailTable.Edit(e.record/recordsPerRow, c.index))[e.record%recordsPerRow].slot = e.slot
+	if e.record != noRow {
+		(*recordRow)(c.detailTable.Edit(e.record/recordsPerRow, c.index))[e.record%recordsPerRow].slot = e.slot
+	}
 	c.add(e.inItem, e.n)
 	c.add(e.inProject, e.n)
 	if c.derived {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"muster/engine/catalog"
+	"muster/engine/table"
 	"muster/internal/testing/proof"
 )
 
@@ -25,6 +26,8 @@ type followed struct {
 	Rings    map[ringKey]ring
 	Items    []followedItem
 	Projects []string
+	Uses     map[usePageOwner]uint32 // rows
+	Refused  [2]int
 }
 
 type followedItem struct {
@@ -65,6 +68,7 @@ func (c *Core) followed(t *testing.T) followed {
 	for k, r := range c.records.rings.all {
 		f.Rings[k] = *r
 	}
+	f.Uses, f.Refused = c.followedUses(t), [2]int{len(c.refusals.byKey), len(c.shortages.byKey)}
 	for _, st := range c.shares.items {
 		item := followedItem{}
 		if st != nil {
@@ -83,6 +87,20 @@ func (c *Core) followed(t *testing.T) followed {
 		}
 	}
 	return f
+}
+
+func (c *Core) followedUses(t *testing.T) map[usePageOwner]uint32 {
+	rows := map[usePageOwner]uint32{}
+	for n := range c.useTable.Rows() {
+		if r := c.useRow(n); r.project != 0 {
+			o := c.uses.owner(n / table.RowsPerPage)
+			if at := c.uses.find(c.uses.of(o.period), &r.useKey, c.uses.hash(&r.useKey)); at != n {
+				t.Fatalf("the use of row %d is found at %d", n, at)
+			}
+			rows[o] = c.uses.rowsOf(o.period, o.group)
+		}
+	}
+	return rows
 }
 
 // A core that follows a journal has the same state as the one that writes it, derived
@@ -165,6 +183,8 @@ func mustFollow(t *testing.T, when string, want, got followed) {
 	check("slots", reflect.DeepEqual(want.Slots, got.Slots), want.Slots, got.Slots)
 	check("labels", maps.Equal(want.Labels, got.Labels), want.Labels, got.Labels)
 	check("credits", maps.Equal(want.Credits, got.Credits), want.Credits, got.Credits)
+	check("uses", maps.Equal(want.Uses, got.Uses), want.Uses, got.Uses)
+	check("refused devices", want.Refused == got.Refused, want.Refused, got.Refused)
 	check("rings", maps.Equal(want.Rings, got.Rings), want.Rings, got.Rings)
 	check("items", fmt.Sprint(want.Items) == fmt.Sprint(got.Items), want.Items, got.Items)
 	check("projects", slices.Equal(want.Projects, got.Projects), want.Projects, got.Projects)

@@ -157,6 +157,7 @@ func (c *Core) flagFreed(uuid [16]byte, item uint32, except *seat) {
 		}
 		return true
 	})
+	c.bookHeld(&uuid, c.catalog.ItemAt(item))
 }
 
 // isFreed says whether the operator has freed the seat of a place since its last grant.

@@ -47,6 +47,9 @@ func (c *counters) setMarksBack() {
 		c.lowerMark(recordHorizonsKey, uint8(kind), c.day()+1)
 	}
 	c.lowerMark(upgradeKey, upgradeDone, c.second)
+	for _, mark := range [...]uint8{countingFrom, useFrom, usePausedAt, useDayHorizon, useMonthHorizon} {
+		c.lowerMark(countingKey, mark, c.second)
+	}
 }
 
 // History says which statistics and records are complete. Totals always are.
@@ -54,6 +57,7 @@ type History struct {
 	from             [tiers]int64 // unix seconds
 	fullFrom, fullTo int64        // the time in which an older release had a full table; 0: none
 	records          [recordKinds]uint32
+	countedFrom      int64
 }
 
 // Gap is a run of intervals whose values are not known. Both ends are included.
@@ -67,6 +71,7 @@ func (c *Core) History() (h History) {
 	for kind := range h.records {
 		h.records[kind] = max(c.records.firstUsual(), uint32(c.counters.value(recordHorizonsKey, kind)))
 	}
+	h.countedFrom = c.countedFrom(countingFrom)
 	upgrade := c.counters.valuesOf(upgradeKey)
 	h.fullFrom, h.fullTo = int64(upgrade[upgradeFull]), int64(upgrade[upgradeDone])
 	if h.fullTo == 0 {
@@ -94,11 +99,17 @@ func (h History) Gaps(m Measure, g Grain, first, last uint32) (gaps []Gap) {
 	if complete := g.At(h.from[tierOf(m, g)]); complete > 0 {
 		add(0, complete-1)
 	}
+	if (m == ItemDenials || m == Demand) && h.countedFrom > 0 {
+		add(0, g.At(h.countedFrom-1))
+	}
 	if h.fullFrom != 0 {
 		add(g.At(h.fullFrom), g.At(h.fullTo))
 	}
 	return gaps
 }
+
+// CountedFrom is the unix second since which demand, refusals and the denials of items are counted; 0: always.
+func (h History) CountedFrom() int64 { return h.countedFrom }
 
 // RecordsFrom is the first day of which no records of a kind were given up.
 func (h History) RecordsFrom(kind RecordKind) uint32 { return h.records[kind] }

@@ -95,11 +95,12 @@ func (s *clientSeats) lastUse(item uint32) (last int64) {
 }
 
 // idleSeconds is for how long the seat in a place is known to be held without reported use. It is nil unless the seat
-// is floating and held, and where silence means nothing: for a lent seat, and for an item without any reports.
+// is floating and held, and where silence means nothing: for a lent seat, and for an item without any reports. Only the
+// node that leads knows when a seat was taken.
 func (s *clientSeats) idleSeconds(at place) *int64 {
 	c, st := s.core, s.core.seatAt(at)
 	item := c.catalog.ItemAt(st.item)
-	if item == nil || !item.ChargeWay.BySlot() || !st.held(c.second) {
+	if !c.leading || item == nil || !item.ChargeWay.BySlot() || !st.held(c.second) {
 		return nil
 	}
 	if c.loans.at(at) != (loan{}) || item.Usage.Reports.Load() == 0 {

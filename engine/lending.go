@@ -79,6 +79,7 @@ func (c *Core) passLoans() {
 			c.endLoan(at)
 		case l != loan{}:
 			c.countLoan(at)
+			c.bookHeld(&l.uuid, c.catalog.ItemAt(l.item))
 		}
 	}
 }

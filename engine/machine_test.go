@@ -43,7 +43,7 @@ func TestFirstBoundLicense(t *testing.T) {
 		var n int
 		n, done = b.core.Tables().Step(pages, ids)
 		for _, id := range ids[:n] {
-			if int(id.Table) == Tables-1 {
+			if int(id.Table) == tableMachines {
 				machines++
 			}
 		}

@@ -11,10 +11,11 @@ type match struct {
 	holds bool // the client holds an active seat on it
 	shortage
 	// moving are the items whose seats come along from another machine, see isCopy.
-	moving   []uint32
-	full     []*catalog.Item // that would serve but for their seats; valid until the next check-in
-	loan     loan            // with which the seat is taken
-	replaces *predecessor    // that loses its seat for this one
+	moving    []uint32
+	full      []*catalog.Item // that would serve but for their seats; valid until the next check-in
+	overQuota bool            // an item had no room for another reason than a cap or a reserve
+	loan      loan            // with which the seat is taken
+	replaces  *predecessor    // that loses its seat for this one
 }
 
 // refusing is the match of a check-in that is refused. item may be nil.
@@ -60,6 +61,7 @@ func (c *Core) find(p *catalog.Project, d *Decision, seats *clientSeats, stream 
 	var best candidate
 	m, furthest := refusing(protocol.NothingFits, nil), catalog.Stage(-1)
 	longest := uint32(0) // of the loans that the client has
+	overQuota := false
 	c.full = c.full[:0]
 	for _, item := range p.Items {
 		at, code := p.Permits(item, d.Request.CheckIn, d.Client, c.now)
@@ -74,6 +76,7 @@ func (c *Core) find(p *catalog.Project, d *Decision, seats *clientSeats, stream 
 			if why.queues(item) {
 				c.full = append(c.full, item)
 			}
+			overQuota = overQuota || why.lacksRoom() && !why.byShare()
 			best.consider(c.candidate(d, item, own, room))
 			at = catalog.StageQuota
 		}
@@ -86,7 +89,7 @@ func (c *Core) find(p *catalog.Project, d *Decision, seats *clientSeats, stream 
 	} else if former := c.findPredecessor(d, p, &m); former != nil && longest == 0 {
 		m = match{item: former.item, replaces: former}
 	}
-	m.full = c.full
+	m.full, m.overQuota = c.full, overQuota
 	return m
 }
 

@@ -109,12 +109,21 @@ func disputedOnKey(project, item, day uint32) counterKey {
 	return counterKey{project: project, item: item, span: spanDisputed, bucket: day}
 }
 
+// disputedModuleKey names the part of these disputes that has one module.
+func disputedModuleKey(project, item uint32, of dayCount) counterKey {
+	return counterKey{project: project, item: item, span: spanDisputedModule, bucket: of.day, module: of.module}
+}
+
 // dispute keeps what lies above the ceiling apart: it draws no quota until the
 // operator accepts it.
 func (c *Core) dispute(project uint32, r *protocol.Request, n uint64, report uint32) {
 	module := c.above[0].module // of the record; none if the uses have several
 	for _, above := range c.above {
 		c.count(disputedOnKey(project, r.Item, above.day), disputedOpen, above.n)
+		c.countUse(useKeyOf(&r.UUID, project, r.Item), above.day, useDisputed, int64(above.n))
+		if c.counting.active {
+			c.count(disputedModuleKey(project, r.Item, above), disputedOpen, above.n)
+		}
 		if above.module != module {
 			module = 0
 		}
@@ -160,14 +169,14 @@ func (c *Core) SettleDisputed(item uint32, accept bool) (n uint64, err error) {
 			n += open
 		}
 	}
+	if c.useTable.Rows() > 0 {
+		c.write(&useSettledEffect{uint16(item), accept})
+	}
 	return n, nil
 }
 
 func (c *Core) settle(project, item uint32, n uint64, accept bool) {
-	to, left, reports := uint8(disputedRejected), n, []Record(nil)
-	if accept {
-		reports = c.DisputedReports(project, item)
-	}
+	to, left, modules := uint8(disputedRejected), n, c.takeDisputedModules(project, item)
 	for _, row := range c.counters.keys.totals[Scope{project, item}] {
 		k := c.counter(row).key
 		if k != disputedOnKey(project, item, k.bucket) || k.bucket == 0 {
@@ -181,7 +190,7 @@ func (c *Core) settle(project, item uint32, n uint64, accept bool) {
 		c.count(k, disputedOpen, -open)
 		left -= part
 		if accept {
-			c.acceptDay(project, item, k.bucket, part, reports)
+			c.acceptDay(project, item, k.bucket, part, modules)
 		}
 	}
 	if accept {
@@ -192,6 +201,23 @@ func (c *Core) settle(project, item uint32, n uint64, accept bool) {
 		c.count(k, disputedOpen, -n)
 		c.count(k, to, n)
 	}
+}
+
+// takeDisputedModules returns the undecided disputes by day and module, and clears these counters. Older releases
+// have left only records.
+func (c *Core) takeDisputedModules(project, item uint32) (list []dayCount) {
+	for _, row := range c.counters.keys.totals[Scope{project, item}] {
+		if k, open := c.counter(row).key, c.counter(row).values[disputedOpen]; k.span == spanDisputedModule && open > 0 {
+			list = append(list, dayCount{k.bucket, k.module, open})
+			c.count(k, disputedOpen, -open)
+		}
+	}
+	for _, rec := range c.DisputedReports(project, item) {
+		if rec.Time <= c.countedFrom(countingFrom) {
+			list = append(list, dayCount{rec.Slot / slotsPerDay, rec.Module, uint64(rec.Count)})
+		}
+	}
+	return list
 }
 
 // DisputedReports are the reports of a project whose disputes on an item are undecided, newest first, as far as the
@@ -208,13 +234,14 @@ func (c *Core) DisputedReports(project, item uint32) (list []Record) {
 	return list
 }
 
-// acceptDay counts the disputed uses of a day at its noon: for the modules of their reports, and the rest for none.
-func (c *Core) acceptDay(project, item, day uint32, n uint64, reports []Record) {
-	line := lineKey{project: project, item: item, slot: min(day*slotsPerDay+slotsPerDay/2, c.slot())}
-	for _, rec := range reports {
-		if rec.Slot/slotsPerDay == day {
-			part := min(uint64(rec.Count), n)
-			c.countAccepted(lineKey{project, item, line.slot, uint32(rec.Module)}, part)
+// acceptDay counts the disputed uses of a day at its noon: for their modules, and the rest for none.
+func (c *Core) acceptDay(project, item, day uint32, n uint64, modules []dayCount) {
+	line := lineKey{project: project, item: item, slot: day * slotsPerDay}
+	line.slot = max(line.slot, min(line.slot+slotsPerDay/2, c.slot()))
+	for _, m := range modules {
+		if m.day == day {
+			part := min(m.n, n)
+			c.countAccepted(lineKey{project, item, line.slot, uint32(m.module)}, part)
 			n -= part
 		}
 	}

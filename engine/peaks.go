@@ -33,6 +33,7 @@ func (c *Core) raisePeaks(item *catalog.Item, project uint32) {
 		}
 		p.opening = 0
 	}
+	c.raiseDemand(item)
 	note(&sh.of.peak, 0, sh.of.held)
 	note(&sh.peak, project, sh.held)
 }

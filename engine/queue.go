@@ -44,6 +44,10 @@ type waiter struct {
 	holdsSeat        bool // it had a seat on one of its items when it checked in
 	fromFormerLeader bool // it brought a place in a queue of the former leader
 
+	byShare   bool   // a cap or a reserve keeps it waiting
+	countedIn *queue // the queue whose demand has its seats, or nil
+	counted   uint64 // number of those seats
+
 	offered *queue // the queue that keeps seats for it, or nil
 	kept    uint64 // number of those seats
 }
@@ -56,6 +60,7 @@ type queue struct {
 	waiters []*waiter // in the order in which they came
 	byUUID  map[[16]byte]*waiter
 	missing uint64 // waiters of the former leader that have not come back yet
+	wanted  uint64 // seats, see Core.countWaiter
 
 	kept    uint64            // free seats that are kept for the first waiters
 	keptFor map[uint32]uint64 // the kept seats by project
@@ -152,6 +157,7 @@ func (s *queues) join(w *waiter, item uint32) (isNew bool) {
 }
 
 func (s *queues) leave(w *waiter, q *queue) {
+	w.uncount()
 	at := slices.Index(q.waiters, w)
 	q.waiters = slices.Delete(q.waiters, at, at+1)
 	w.queues = slices.DeleteFunc(w.queues, func(other *queue) bool { return other == q })
@@ -169,34 +175,35 @@ func (s *queues) expectFormerWaiters(items []*catalog.Item, length func(item uin
 	}
 }
 
-// sweep drops the waiters that have stopped asking, once a second. gaveUp gets their number and their total waiting
-// time, for each item that had some.
-func (s *queues) sweep(gaveUp func(item uint32, n, seconds uint64)) {
+// sweep drops the waiters that have stopped asking, once a second. gaveUp gets those of each item that had some, and
+// the number of the former leader's waiters that have not come back.
+func (s *queues) sweep(gaveUp func(q *queue, dropped []*waiter, missing uint64)) {
 	if len(s.list) == 0 || s.sweptAt == s.now {
 		return
 	}
 	s.sweptAt = s.now
 	for _, q := range s.list {
-		if n, seconds := s.dropExpired(q); n > 0 {
-			gaveUp(q.item, n, seconds)
+		if dropped, missing := s.dropExpired(q); len(dropped) > 0 || missing > 0 {
+			gaveUp(q, dropped, missing)
 		}
 	}
 	s.list = slices.DeleteFunc(s.list, (*queue).empty)
 }
 
-func (s *queues) dropExpired(q *queue) (n, seconds uint64) {
+func (s *queues) dropExpired(q *queue) (dropped []*waiter, missing uint64) {
 	q.waiters = slices.DeleteFunc(q.waiters, func(w *waiter) bool {
 		if w.expired(s.now) {
-			n, seconds = n+1, seconds+w.waited(min(w.deadline, w.lastAsked+askMaxMillis/1000, s.now))
+			dropped = append(dropped, w)
+			w.uncount()
 			delete(q.byUUID, w.uuid)
 		}
 		return w.expired(s.now)
 	})
-	s.places -= int(n)
+	s.places -= len(dropped)
 	if s.now >= s.leadingSince+placeSeconds { // missing waiters of the former leader lose their places
-		n, q.missing = n+q.missing, 0
+		missing, q.missing = q.missing, 0
 	}
-	return n, seconds
+	return dropped, missing
 }
 
 func (w *waiter) waited(until int64) uint64 { return uint64(max(0, until-w.since)) }

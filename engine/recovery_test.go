@@ -139,10 +139,13 @@ func (c *Core) passTo(now time.Time) {
 // limitsOf are tiny in most seeds. [SOLD-5]
 func limitsOf(seed uint64) Config {
 	n := uint32(seed % 4)
-	return Config{DevicesMax: 20 * n, CountersMax: 100 * n, RecordsMax: 3 * n}
+	return Config{DevicesMax: 20 * n, CountersMax: 100 * n, RecordsMax: 3 * n, UseRowsMax: 25 * n, RefusedMax: 4 * n}
 }
 
 func (b *bed) randomStep(r *rand.Rand, p *catalog.Project, devices *[]*unit) {
+	if r.IntN(100) == 0 {
+		b.edit(func(c *Core) error { return c.CountUseByDevice(r.IntN(5) != 0) })
+	}
 	if len(*devices) == 0 || r.IntN(5) == 0 {
 		d := b.device(p)
 		if len(*devices) > 0 && r.IntN(4) == 0 { // another application on the same machine
@@ -153,7 +156,7 @@ func (b *bed) randomStep(r *rand.Rand, p *catalog.Project, devices *[]*unit) {
 	d := (*devices)[r.IntN(len(*devices))]
 	switch n := r.IntN(10); {
 	case d.item == 0 || n < 3:
-		in := want([]string{"DBR", "DLS", "DCV"}[r.IntN(3)])
+		in := want([]string{"DBR", "DLS", "DCV", "unknown"}[r.IntN(4)])
 		if r.IntN(2) == 0 {
 			in.Label = []byte([]string{"", "gate-3", strings.Repeat("x", protocol.LabelMax)}[r.IntN(3)])
 		}

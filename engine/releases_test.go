@@ -59,7 +59,7 @@ func TestOldNodesReadEverything(t *testing.T) {
 		}
 		b.tick(time.Second)
 		b.edit(func(c *Core) error {
-			list, err := c.Withdraw(d.uuid, b.now.Unix()-100, b.now.Unix()+100, nil)
+			list, err := c.Withdraw(Withdrawal{UUID: d.uuid, From: b.now.Unix() - 100, To: b.now.Unix() + 100})
 			if rejected := err == nil && len(list) == 1 && list[0].Uses == 100; rejected != step.rejects {
 				t.Errorf("%s: rejected %v, %v", step.release, list, err)
 			}
@@ -108,7 +108,7 @@ func TestWithdrawsFromBeforeTheAgreement(t *testing.T) {
 	other.report(900)
 	b.tick(time.Second)
 	b.edit(func(c *Core) error {
-		if list, err := c.Withdraw(d.uuid, b.now.Unix()-100, b.now.Unix()+100, nil); err != nil || list[0].Uses != 1000 {
+		if list, err := c.Withdraw(Withdrawal{UUID: d.uuid, From: b.now.Unix() - 100, To: b.now.Unix() + 100}); err != nil || list[0].Uses != 1000 {
 			t.Errorf("rejected %v, %v; want 1000", list, err)
 		}
 		return nil

@@ -190,6 +190,9 @@ func (c *Core) countReport(d *Decision, at place, st *seat) (*catalog.Item, uint
 		c.count(counterKey{item: r.Item}, valueUndated, undated)
 	}
 	c.countDays(at, st, &r.UUID, r.Lines)
+	if c.counting.byDevice {
+		c.countReported(useKeyOf(&r.UUID, project, r.Item), r.Lines)
+	}
 	if item != nil && item.ChargeWay.BySlot() {
 		c.countSlots(item, at, st, &r.UUID, r.Lines)
 	}
@@ -407,8 +410,20 @@ func (e *reportEffect) apply(c *Core) {
 	r.uuid, r.time, r.item = c.device(e.row).uuid, c.second, uint16(e.item)
 	r.slot, r.detail, r.count = 0, 0, 0
 	if len(e.lines) > 0 {
-		r.slot, r.detail, r.count = e.lines[0].Slot, e.lines[0].Module, uint32(min(sum, 1<<32-1))
+		r.slot, r.detail, r.count = e.lines[0].Slot, moduleOf(e.lines), uint32(min(sum, 1<<32-1))
 	}
+}
+
+// SeveralModules stands for the module of a report that has more than one.
+const SeveralModules = 1<<16 - 1
+
+func moduleOf(lines []protocol.Line) uint16 {
+	for _, l := range lines[1:] {
+		if l.Module != lines[0].Module {
+			return SeveralModules
+		}
+	}
+	return lines[0].Module
 }
 
 // prefetchReports does for the reports that a body begins with what prefetch does

@@ -147,7 +147,7 @@ type record struct {
 	slot   uint32 // that a report's first line names
 	count  uint32 // scans or pages of a report, instances of an authorization, cause of a denial
 	item   uint16 // ordinal, 0: none
-	detail uint16 // module ordinal of a report, code of a denial
+	detail uint16 // module ordinal of a report or [SeveralModules], code of a denial
 }
 
 // recordRow holds the records of a detail page.
@@ -201,6 +201,58 @@ const (
 	labelHalf    = 54 // bytes; twice that is more than protocol.LabelMax
 )
 
+// useKey names a device's use of an item through a project.
+type useKey struct {
+	uuid          [16]byte
+	item, project uint16 // ordinals; the item is 0 for refusals that name none
+}
+
+// useRow is what a device did in the day or month of its page, see deviceuse.go. A free row has no project.
+type useRow struct {
+	useKey
+	booked    uint32 // uses that can't be rejected: unreported credits, device licenses and accepted disputes
+	reported  uint64 // uses that happened in the period, without the rejected ones
+	arrived   uint64 // the same for uses whose reports arrived in the period
+	disputed  uint64 // undecided uses
+	held      uint32 // seconds, up to heldUntil
+	heldUntil uint32 // unix seconds; it may lie ahead
+	waited    uint32 // seconds
+	refusals  uint32
+}
+
+// refusalKey names a device in a project.
+type refusalKey struct {
+	uuid    [16]byte
+	project uint32 // ordinal
+}
+
+// refusalRow is a device's latest series of denials, see refusals.go. An askedRow follows it.
+type refusalRow struct {
+	refusalKey
+	item        uint32 // ordinal, 0: none
+	since, last uint32 // unix seconds
+	times       uint32
+	code, cause uint16
+	served      bool
+	_           [23]byte
+}
+
+// askedRow has the value that a refused device asked for.
+type askedRow struct {
+	length uint8
+	text   [63]byte
+}
+
+const rowsPerRefusal = 2
+
+// shortageRow says when an item had no room for a device, see shortages.go. Times are unix seconds.
+type shortageRow struct {
+	seatKey
+	last, lastOverQuota uint32
+	seats, wantedUntil  uint32 // its demand
+	_                   [28]byte
+}
+
 // Every row overlays 64 bytes exactly.
 var (
 	_ = [1]struct{}{}[unsafe.Sizeof(deviceRow{})-table.RowBytes]
@@ -213,4 +265,8 @@ var (
 	_ = [1]struct{}{}[unsafe.Sizeof(labelRow{})-table.RowBytes]
 	_ = [1]struct{}{}[unsafe.Sizeof(creditRow{})-table.RowBytes]
 	_ = [1]struct{}{}[unsafe.Sizeof(machineRow{})-table.RowBytes]
+	_ = [1]struct{}{}[unsafe.Sizeof(useRow{})-table.RowBytes]
+	_ = [1]struct{}{}[unsafe.Sizeof(refusalRow{})-table.RowBytes]
+	_ = [1]struct{}{}[unsafe.Sizeof(askedRow{})-table.RowBytes]
+	_ = [1]struct{}{}[unsafe.Sizeof(shortageRow{})-table.RowBytes]
 )

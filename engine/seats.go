@@ -150,7 +150,9 @@ func (c *Core) release(d *Decision) {
 	if !gives || c.leaveLoan(r, at) || c.leaveMachine(r, &seats) {
 		return
 	}
-	if kept := c.giveBack(at, *st); kept {
+	kept := c.giveBack(at, *st)
+	c.bookHeld(&r.UUID, c.catalog.ItemAt(r.Item))
+	if kept {
 		a := d.detail(protocol.KindAccepted)
 		a.Seq, a.Flags = r.Seq, protocol.SeatKept
 	}

@@ -44,8 +44,7 @@ func (s *seriesScan) step(c *Core, q *SeriesQuery) (done bool) {
 }
 
 func (q *SeriesQuery) covers(k counterKey) bool {
-	s := q.scope
-	return (s.Project == 0 || s.Project == k.project) && (s.Item == 0 || s.Item == k.item) &&
+	return q.scope.Includes(k.project, k.item) &&
 		(q.measure == Denials || k.project != 0 && k.item != 0) && (q.Items == nil || q.Items(k.item))
 }
 

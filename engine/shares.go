@@ -15,6 +15,7 @@ type itemState struct {
 	recent   *share   // found last
 	held     uint64   // seats, by weight, of all shares
 	peak     hourPeak
+	demand   *itemDemand // see Core.demandOf
 	reserves reserves
 	disputed uint64 // scans or pages that are not decided yet [SCAN-3]
 	account         // its life.Counted is a copy of the item's counter, made before each reading

@@ -86,6 +86,7 @@ func (c *Core) countSlots(item *catalog.Item, at place, st *seat, uuid *[16]byte
 		if drawsOnBudget && c.strict(item) { // from now on, the quota limits the seats
 			c.reconsider(item.Ordinal)
 		}
+		c.raiseDemand(item)
 		hour := Hour.At(int64(slot) * protocol.SlotSeconds)
 		c.raise(0, st.item, hour, c.counters.inSlot(0, st.item, slot))
 		c.raise(uint32(st.project), st.item, hour, c.counters.inSlot(uint32(st.project), st.item, slot))

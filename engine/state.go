@@ -19,6 +19,9 @@ const (
 	tableLabels
 	tableCredits
 	tableMachines
+	tableUse
+	tableRefusals
+	tableShortages
 	// Tables is the number of tables.
 	Tables
 )
@@ -29,6 +32,7 @@ type state struct {
 
 	metaTable, deviceTable, seatTable, counterTable, slotTable      table.Table
 	detailTable, minuteTable, labelTable, creditTable, machineTable table.Table
+	useTable, refusalTable, shortageTable                           table.Table
 
 	derived bool   // what follows from rows and objects is kept up
 	leading bool   // entries are decided here, not replayed, so missing rows are created

@@ -9,6 +9,11 @@ type Scope struct {
 	Project, Item uint32 // ordinals
 }
 
+// Includes reports whether the scope covers an item in a project.
+func (s Scope) Includes(project, item uint32) bool {
+	return (s.Project == 0 || s.Project == project) && (s.Item == 0 || s.Item == item)
+}
+
 // Series is one line of a statistic.
 type Series struct {
 	Module uint16   // of Uses: the ordinal, 0 for none in particular
@@ -49,7 +54,7 @@ type SeriesQuery struct {
 
 // NewSeriesQuery begins a query for the intervals from first to last, both included.
 func NewSeriesQuery(s Scope, m Measure, g Grain, first, last uint32) *SeriesQuery {
-	return &SeriesQuery{scope: s, measure: m, grain: g, first: first, last: last}
+	return &SeriesQuery{scope: s, measure: m.In(s), grain: g, first: first, last: last}
 }
 
 // seriesStep is how many rows, or keys that are passed over, a step looks at:
@@ -87,13 +92,24 @@ func (q *SeriesQuery) Step(c *Core) (done bool) {
 
 // summed says whether a measure is counted for projects, items and modules apart.
 func (m Measure) summed() bool {
-	return m == Uses || m == Authorizations || m == Denials || m == Rejected || m == NotReported
+	return m == Uses || m == Authorizations || m.byCode() || m == Rejected || m == NotReported
+}
+
+func (m Measure) byCode() bool { return m == Denials || m == ItemDenials }
+
+// In is the measure whose counters a scope has: the denials of items are counted separately.
+func (m Measure) In(s Scope) Measure {
+	if m == Denials && s.Item != 0 {
+		return ItemDenials
+	}
+	return m
 }
 
 // line finds the series that a key's module or code adds to.
 func (q *SeriesQuery) line(module uint16) []uint64 {
 	for i := range q.Lines {
-		if q.Lines[i].Module == module && q.measure == Uses || uint16(q.Lines[i].Code) == module && q.measure == Denials || q.measure != Uses && q.measure != Denials {
+		if q.Lines[i].Module == module && q.measure == Uses || uint16(q.Lines[i].Code) == module && q.measure.byCode() ||
+			q.measure != Uses && !q.measure.byCode() {
 			return q.Lines[i].Values
 		}
 	}
@@ -101,7 +117,7 @@ func (q *SeriesQuery) line(module uint16) []uint64 {
 	switch q.measure {
 	case Uses:
 		line.Module = module
-	case Denials:
+	case Denials, ItemDenials:
 		line.Code = Code(module)
 	}
 	q.Lines = append(q.Lines, line)
@@ -131,8 +147,11 @@ func (q *SeriesQuery) add(c *Core, values []uint64, project, item uint32, module
 
 // counts says whether a total row's key has series of a summed measure.
 func (c *counters) counts(k counterKey, m Measure) bool {
-	if m == Denials {
+	switch m {
+	case Denials:
 		return k.span == spanDenials
+	case ItemDenials:
+		return k.span == spanItemDenials
 	}
 	return k.span == spanTotal && k.project != 0 && k.item != 0 && (m == Uses || k.module == 0)
 }
@@ -173,7 +192,7 @@ func (q *TotalsQuery) Step(c *Core) (done bool) {
 	for end := min(q.key+seriesStep, len(rows)); q.key < end; q.key++ {
 		row := rows[q.key]
 		switch k, v := c.counter(row).key, &c.counter(row).values; {
-		case c.counters.counts(k, Denials):
+		case c.counters.counts(k, Denials.In(s)):
 			t.Denials[Code(k.module)] += v[0]
 		case c.counters.counts(k, Uses):
 			t.Uses[k.module] += v[valueUses]
@@ -184,4 +203,14 @@ func (q *TotalsQuery) Step(c *Core) (done bool) {
 	t.Undated = c.counters.value(counterKey{item: s.Item}, valueUndated)
 	t.Overuse = c.counters.value(counterKey{item: s.Item}, valueOveruse)
 	return q.key >= len(rows)
+}
+
+// ItemsUsedBy lists the ordinals of the items that a project has ever granted.
+func (c *Core) ItemsUsedBy(project uint32) (items []uint32) {
+	for _, row := range c.counters.keys.totals[Scope{Project: project}] {
+		if k := c.counter(row).key; c.counters.counts(k, Authorizations) {
+			items = append(items, k.item)
+		}
+	}
+	return items
 }

@@ -76,10 +76,7 @@ func (c *Core) joinQueue(w *waiter, item uint32) {
 	c.count(queueKey(item), queueLength, 1)
 	c.count(queueKey(item), queueJoined, 1)
 	c.countCell(c.counters.series(0, item, 0, Waits, Day, c.day()), 1)
-	peak := c.counters.series(0, item, 0, QueuePeak, Day, c.day())
-	if length := c.QueueLength(item); c.below(peak, length) {
-		c.countCell(peak, length-c.counter(peak.row).values[peak.at])
-	}
+	c.raiseCell(c.counters.series(0, item, 0, QueuePeak, Day, c.day()), c.QueueLength(item))
 }
 
 // leaveQueue takes a waiter out of one queue, and counts its time.
@@ -96,6 +93,7 @@ func (c *Core) dequeue(d *Decision, m match) {
 	w := c.queues.waiter(d.Request.UUID, append(m.full, m.item)...)
 	if w != nil && !(m.holds && seatsAsked(m.item, d.Request.CheckIn.Instances) < seatsAsked(m.item, uint32(w.seats))) {
 		c.takeOffer(w, d.Project, m.item)
+		c.countWaited(w, m.item.Ordinal, c.now)
 		for len(w.queues) > 0 {
 			c.leaveQueue(w, w.queues[0])
 		}
@@ -114,11 +112,21 @@ func (c *Core) sweepQueues() {
 	if c.queues.leadingSince == 0 {
 		c.queues.expectFormerWaiters(c.catalog.Items, c.QueueLength)
 	}
-	c.queues.sweep(func(item uint32, n, seconds uint64) {
-		c.countLeft(item, n, seconds)
-		c.count(queueKey(item), queueGaveUp, n)
-		c.countCell(c.counters.series(0, item, 0, WaitsGivenUp, Day, c.day()), n)
-	})
+	c.queues.sweep(c.countGivenUp)
+}
+
+func (c *Core) countGivenUp(q *queue, dropped []*waiter, missing uint64) {
+	n, seconds := uint64(len(dropped))+missing, uint64(0)
+	for _, w := range dropped {
+		until := min(w.deadline, w.lastAsked+askMaxMillis/1000, c.now)
+		seconds += w.waited(until)
+		if w.queues[0] == q {
+			c.countWaited(w, q.item, until)
+		}
+	}
+	c.countLeft(q.item, n, seconds)
+	c.count(queueKey(q.item), queueGaveUp, n)
+	c.countCell(c.counters.series(0, q.item, 0, WaitsGivenUp, Day, c.day()), n)
 }
 
 // wait answers a Wait. Position 0 sends the client to a check-in: that may end otherwise than its last one, or this
@@ -132,6 +140,9 @@ func (c *Core) wait(d *Decision) {
 	}
 	w := q.byUUID[d.Request.UUID]
 	w.lastAsked = c.now
+	if w.holdsSeat { // its seat may have ended
+		c.countWaiter(w)
+	}
 	if w.catalog == c.catalog && !w.mixedUses && c.staysQueued(w) {
 		c.queues.tellPlace(a, w)
 	}

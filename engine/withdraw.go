@@ -1,11 +1,11 @@
 package engine
 
 import (
+	"slices"
 	"time"
 
 	"muster/engine/catalog"
-	"muster/internal/calendar"
-	"muster/internal/quota"
+	"muster/internal/words"
 )
 
 // Flags of a report among the latest records, in the upper bits of its slot: no slot needs them.
@@ -15,117 +15,67 @@ const (
 	recordSlot      = recordWithdrawn - 1
 )
 
-// Withdrawn is what was rejected of an item after it was counted.
-type Withdrawn struct {
-	Project, Item uint32 // ordinals
-	Uses          uint64
+// Withdrawal chooses scans and pages of a device that are rejected after they were counted.
+type Withdrawal struct {
+	UUID     [16]byte
+	From, To int64             // unix seconds, at which the reports arrived; To is excluded
+	Item     uint32            // ordinal, 0: all items
+	Chosen   func(Record) bool // single reports; nil: all use
+	DryRun   bool
 }
 
-// Withdraw rejects the scans and pages that a device has reported in a time: the reports that
-// chosen accepts, or with nil all. They draw no quota from then on; the statistics keep them. It finds what the
-// latest records have: they are kept for 35 days, about 1,000 a project and day, and
-// each that took a tenth of the quota. Times are unix seconds, those at which the reports came.
-func (c *Core) Withdraw(uuid [16]byte, from, to int64, chosen func(Record) bool) (list []Withdrawn, err error) {
-	if _, err := c.knownClient(uuid); err != nil {
+// Withdrawn is what was rejected of an item after it was counted.
+type Withdrawn struct {
+	Scope
+	Uses      uint64
+	Remaining uint64 // the device's uses that stay charged on the days of that time
+}
+
+// Withdraw rejects use. It draws no quota from then on; the statistics keep it. Reports are found by their records.
+// On days that begin within the time, the device's daily sums give the uses whose records are gone.
+// The result has each item with rejected or remaining uses.
+func (c *Core) Withdraw(w Withdrawal) (list []Withdrawn, err error) {
+	if _, err := c.knownClient(w.UUID); err != nil {
 		return nil, err
 	}
 	if !c.reads(effWithdraw) {
 		return nil, catalog.Refuse(catalog.ErrConflict, "", "a node of the cluster runs an older release, which does not know rejected use: upgrade all nodes first")
 	}
-	seats := c.clientSeats(&uuid)
-	done, days := map[uint16]bool{}, chargedDays{}
+	seats := c.clientSeats(&w.UUID)
 	seats.each(func(_ place, s *seat) bool {
-		if s.item != 0 && !done[s.project] {
-			done[s.project] = true
-			first := max(from/calendar.DaySeconds, c.now/calendar.DaySeconds-detailDays)
-			for day := first; day <= min(to, c.now)/calendar.DaySeconds; day++ {
-				list = c.withdrawDay(list, ringKey{uint32(s.project), uint16(day), ReportRecords}, &uuid, from, to, chosen, days)
+		item := c.Edit.Current().ItemAt(s.item)
+		if item != nil && item.ChargeWay.Metered() && (w.Item == 0 || w.Item == s.item) {
+			if done := c.newRejection(w, item, uint32(s.project)).run(); done.Uses+done.Remaining > 0 {
+				list = append(list, done)
 			}
 		}
 		return true
 	})
-	if len(list) == 0 {
-		return nil, catalog.Refuse(catalog.ErrConflict, "", "the latest records have no counted scans or pages of device %s from %s to %s: choose another time", uuidText(uuid), time.Unix(from, 0).UTC().Format(time.DateTime), time.Unix(to, 0).UTC().Format(time.DateTime))
+	if w.DryRun || slices.ContainsFunc(list, func(done Withdrawn) bool { return done.Uses > 0 }) {
+		return list, nil
 	}
-	return list, nil
+	return nil, w.errNothingFound(list)
 }
 
-func (c *Core) withdrawDay(
-	list []Withdrawn, k ringKey, uuid *[16]byte, from, to int64, chosen func(Record) bool, days chargedDays,
-) []Withdrawn {
-	r := c.records.rings.all[k]
-	if r == nil {
-		return list
+func (w *Withdrawal) errNothingFound(list []Withdrawn) error {
+	remedy, remaining := "choose another time", uint64(0)
+	for _, done := range list {
+		remaining += done.Remaining
 	}
-	for n := range uint32(ringRecords) {
-		rec := c.records.recordAt(r, n)
-		if rec == nil || rec.uuid != *uuid || int64(rec.time) < from || int64(rec.time) >= to || rec.slot&^recordSlot != 0 || rec.count == 0 {
-			continue
-		}
-		of := c.Edit.Current().ItemAt(uint32(rec.item))
-		if of == nil || !of.ChargeWay.Metered() || chosen != nil && !chosen(rec.view(ReportRecords)) {
-			continue
-		}
-		counted := uint64(rec.count)
-		if !c.exact(rec) {
-			d := c.Disputes(Scope{k.project, uint32(rec.item)})
-			counted = max(min(counted, of.Ceiling), quota.Above(counted, d.Open+d.Rejected))
-		}
-		before := c.counters.value(creditKey(k.project, uint32(rec.item)), creditWithdrawn)
-		counted = min(counted, quota.Above(c.shares.share(uint32(rec.item), k.project).life.Counted, before)) // nor do records say that all of it was disputed
-		e := withdrawEffect{
-			record: (r.pages[n/recordsPerPage]-1)*recordsPerPage + n%recordsPerPage, slot: rec.slot | recordWithdrawn,
-			project: k.project, item: uint32(rec.item), n: counted,
-		}
-		c.dateRejected(Scope{e.project, e.item}, days, rec.slot/slotsPerDay, counted)
-		e.find(c)
-		c.write(&e)
-		list = addWithdrawn(list, Withdrawn{e.project, e.item, e.n})
+	if remaining > 0 {
+		remedy += "; " + RemainingText(remaining)
 	}
-	return list
+	at := func(second int64) string { return time.Unix(second, 0).UTC().Format(time.DateTime) }
+	return catalog.Refuse(catalog.ErrConflict, "",
+		"the server finds no counted scans or pages of device %s from %s to %s: %s",
+		uuidText(w.UUID), at(w.From), at(w.To), remedy)
 }
 
-// chargedDays are the uses that are not rejected, for each of the last rejectableDays, of an item in a project.
-type chargedDays map[Scope][]uint64
-
-// rejectableDays reach back to the oldest use that a record can stand for.
-const rejectableDays = detailDays + LateSeconds/calendar.DaySeconds + 2
-
-func (c *Core) chargedSince(s Scope, first uint32) []uint64 {
-	days := make([]uint64, rejectableDays)
-	for _, line := range c.Series(s, Uses, Day, first, first+rejectableDays-1) {
-		for i, n := range line.Values {
-			days[i] += n
-		}
-	}
-	for _, line := range c.Series(s, Rejected, Day, first, first+rejectableDays-1) {
-		for i, n := range line.Values {
-			days[i] = quota.Above(days[i], n)
-		}
-	}
-	return days
-}
-
-// dateRejected counts the uses of a rejected report on their days. Its record has only the day of the first line. So
-// that day takes as many as it has, then the following days do, and then the earlier ones.
-func (c *Core) dateRejected(s Scope, known chargedDays, day uint32, n uint64) {
-	first := c.day() + 2 - rejectableDays // a device's clock may be in tomorrow
-	if known[s] == nil {
-		known[s] = c.chargedSince(s, first)
-	}
-	days, start := known[s], min(max(day, first)-first, rejectableDays-1)
-	take := func(i uint32) {
-		part := min(days[i], n)
-		c.countOnDay(s.Project, s.Item, Rejected, first+i, int64(part))
-		days[i], n = days[i]-part, n-part
-	}
-	for i := start; i < rejectableDays; i++ {
-		take(i)
-	}
-	for i := start; i > 0; i-- {
-		take(i - 1)
-	}
-	c.countOnDay(s.Project, s.Item, Rejected, day, int64(n)) // nothing, unless counters were lost
+// RemainingText explains [Withdrawn.Remaining].
+func RemainingText(uses uint64) string {
+	return "on these days, " + words.Plural(uses, "use of the device stays", "uses of the device stay") + " charged. " +
+		"To reject all that it has reported, choose whole days of UTC, up to today. " +
+		"Accepted disputes, unreported credits and device licenses always stay"
 }
 
 // exact says whether a record has what was counted alone. Those of older releases have what was disputed too: in a
@@ -135,14 +85,4 @@ func (c *Core) exact(r *record) bool {
 		return c.reads(effDisputed) && int64(r.time) >= c.cluster.exactSince
 	}
 	return len(c.starts) > 0 && int64(r.time) >= c.starts[0].Time
-}
-
-func addWithdrawn(list []Withdrawn, w Withdrawn) []Withdrawn {
-	for i := range list {
-		if list[i].Project == w.Project && list[i].Item == w.Item {
-			list[i].Uses += w.Uses
-			return list
-		}
-	}
-	return append(list, w)
 }

@@ -21,7 +21,7 @@ func TestWithdrawsWhatWasCounted(t *testing.T) {
 		d.report(1000) // in one slot
 	}
 	b.edit(func(c *Core) error {
-		_, err := c.Withdraw(d.uuid, b.now.Unix()-100, b.now.Unix()+100, nil)
+		_, err := c.Withdraw(Withdrawal{UUID: d.uuid, From: b.now.Unix() - 100, To: b.now.Unix() + 100})
 		return err
 	})
 	if u := b.item(1).Usage; u.Uses.Load() != 1000 || u.Withdrawn.Load() != 1000 {
@@ -48,7 +48,7 @@ func TestWithdrawsManySlots(t *testing.T) {
 		t.Fatal(a)
 	}
 	b.edit(func(c *Core) error {
-		_, err := c.Withdraw(d.uuid, b.now.Unix()-100, b.now.Unix()+100, nil)
+		_, err := c.Withdraw(Withdrawal{UUID: d.uuid, From: b.now.Unix() - 100, To: b.now.Unix() + 100})
 		return err
 	})
 	if n := b.item(1).Usage.Withdrawn.Load(); n != 900 {
@@ -73,7 +73,7 @@ func TestWithdrawsAfterManyOthers(t *testing.T) {
 		b.core.records.indexDetails()
 	}
 	b.edit(func(c *Core) error {
-		_, err := c.Withdraw(absurd.uuid, b.now.Unix()-7200, b.now.Unix()+100, nil)
+		_, err := c.Withdraw(Withdrawal{UUID: absurd.uuid, From: b.now.Unix() - 7200, To: b.now.Unix() + 100})
 		return err
 	})
 	if n := b.item(1).Usage.Withdrawn.Load(); n != 6000 {

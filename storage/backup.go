@@ -102,7 +102,7 @@ func (d *Dir) Backup(w io.Writer, s *Store, now time.Time, between func(func()) 
 // Send writes a backup for [Dir.Receive] on another node. That node may not be upgraded yet, so the backup names the
 // previous format as long as the state fits it.
 func (d *Dir) Send(w io.Writer, s *Store, now time.Time, between func(func()) error) error {
-	if s.Core.HasPackedSlots() {
+	if s.Core.NeedsNewFormat() {
 		return d.Backup(w, s, now, between)
 	}
 	return d.backupAs(formatUnpacked, w, s, now, between)

@@ -24,7 +24,7 @@ var replicatedIn = map[int]bool{
 	1: false, 2: true, // the state is one store
 	4: false, 7: true, // the state has [Generations]
 	8: false, formatUnpacked: true, // it may hold loans, device licenses and the terms of 0.3.0
-	formatSingle: false, formatReplicated: true, // it may hold packed rows of slots
+	formatSingle: false, formatReplicated: true, // it may hold packed rows of slots, refusals and use by device
 }
 
 // formatLine is the content of DATA/FORMAT.

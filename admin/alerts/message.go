@@ -93,12 +93,18 @@ func (m *Message) Letter() *outbound.Letter {
 	if more > 0 {
 		fmt.Fprintf(&text, "And %d more.\n\n", more)
 	}
+	note := ""
+	if m.Report != nil {
+		note = "Devices that were offline can report their use up to 30 days late. The portal has the current numbers."
+		fmt.Fprintf(&text, "%s\n\n", note)
+	}
 	fmt.Fprintf(&text, "%s: %s\nServer %s, %s\n", all, link, m.Server, m.when())
 	r.Plain = text.String()
 
 	var html bytes.Buffer
 	err := mailTemplate.Execute(&html, map[string]any{
 		"Subject": r.Subject, "Heading": heading, "Test": m.Test, "Lines": lines, "More": more, "All": all, "Link": link, "Server": m.Server, "When": m.when(),
+		"Note": note,
 	})
 	if err != nil {
 		panic("alerts: the mail's template: " + err.Error()) // it is given strings alone
@@ -197,8 +203,8 @@ func (a *Alert) Now() string {
 	case Seats, DailySeats, Uses, Overuse:
 		return fmt.Sprintf("%s (%s)%s", a.spent(), share, pick(a.Again != 0, "; the quota starts again on "+day(a.Again), ""))
 	case Failures:
-		return fmt.Sprintf("%s of %s failed in 24 hours (%s), of %s", words.Number(a.Value),
-			words.Plural(a.Of, "authorization", "authorizations"), share, words.Plural(a.Devices, "device", "devices"))
+		return fmt.Sprintf("%s of %s refused in 24 hours (%s)", words.Number(a.Value),
+			words.Plural(a.Of, "device", "devices"), share)
 	case Disputed:
 		if a.Value == 1 {
 			return "1 use is disputed: a device reported more than one can use"

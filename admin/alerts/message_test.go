@@ -80,7 +80,7 @@ func TestMessage(t *testing.T) {
 	l := m.Letter()
 	golden(t, "alerts.txt", l.Subject+"\n\n"+l.Plain+"\n"+l.HTML)
 	for _, text := range []string{l.Plain, l.HTML} {
-		for _, want := range []string{"22 of 25 devices in use", "https://licenses.example.com/items/100001/readers", "42 of 200 authorizations failed"} {
+		for _, want := range []string{"22 of 25 devices in use", "https://licenses.example.com/items/100001/readers", "42 of 200 devices refused"} {
 			if !strings.Contains(text, want) {
 				t.Errorf("%q is not in %s", want, text)
 			}

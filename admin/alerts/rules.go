@@ -21,7 +21,7 @@ const (
 	Floating   Rule = "floating"    // the most floating seats in use within 24 hours, of the quota; with the thresholds of DailySeats [ALRT-1]
 	Uses       Rule = "uses"        // scans or pages, of the quota [ALRT-2]
 	Overuse    Rule = "overuse"     // device-slots or instance-slots, of the overuse budget [ALRT-3]
-	Failures   Rule = "failures"    // refused requests of a project, of all in 24 hours [ALRT-4]
+	Failures   Rule = "failures"    // refused devices of a project, of all in 24 hours [ALRT-4]
 	Disputed   Rule = "disputed"    // scans or pages above the ceiling of a device, until the operator decides [SCAN-3]
 	Surplus    Rule = "surplus"     // seats beyond the quota, a cap or a reserve [SEAT-1]
 	Copied     Rule = "copied"      // other copies of the server's data that served devices in the last day
@@ -44,7 +44,7 @@ type Thresholds struct {
 	DailySeats []uint64 `json:"dailySeats"` // percents of the quota of device-daily and floating items, 1 to 1,000
 	Uses       []uint64 `json:"uses"`       // percents of the quota of scans or pages, 1 to 1,000
 	Overuse    []uint64 `json:"overuse"`    // percents of the overuse budget, 1 to 1,000
-	// Percents of a project's requests that were refused in 24 hours, 1 to 100.
+	// Percents of a project's devices that were refused in 24 hours, 1 to 100.
 	Failures []uint64 `json:"failures"`
 	// How many different devices must have asked before failures cause an alert.
 	FailureDevicesMin uint64   `json:"failureDevicesMin"`

@@ -10,14 +10,14 @@ import (
 
 // Pages show full tables, and the history that these have given up. [SOLD-5]
 func TestPagesOfFullTables(t *testing.T) {
-	b := newBed(t, func(c *engine.Config) { c.CountersMax, c.RecordsMax = 16, 16 })
+	b := newBed(t, func(c *engine.Config) { c.CountersMax, c.RecordsMax, c.RefusedMax = 16, 16, 16 })
 	b.uses(b.imported(), license.Scan, 1, 7)
 	b.Time = b.Time.AddDate(3, 0, 0)
 	for range 20 {
 		b.Time = b.Time.AddDate(0, 0, 1)
 		_ = b.Do(t.Context(), func(c *engine.Core) error {
-			for range 1000 {
-				c.Deny(1, 102, 0, [16]byte{})
+			for n := range 1000 {
+				c.Deny(1, 102, 0, [16]byte{2, byte(n)})
 			}
 			return nil
 		})

@@ -43,11 +43,6 @@ func capText(cat *catalog.Catalog, project string, item *catalog.Item) string {
 	return fmt.Sprintf("%s has reached its cap of %s", p.Name, words.Number(p.CapOf(item)))
 }
 
-// refusedByShare reports whether the operator's own cap or reserve refused a device. That is no reason to buy more.
-func refusedByShare(rec *engine.Record) bool {
-	return rec.Cause == protocol.CauseCap || rec.Cause == protocol.CauseReserve
-}
-
 // Capped reports whether the cap of its project refused the device.
 func (r Record) Capped() bool { return r.Cause == protocol.CauseCap.String() }
 

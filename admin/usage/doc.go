@@ -8,10 +8,11 @@
 //
 //   - reader.go: the turns in the decider; history.go: which part of the past is known
 //   - statistics.go, period.go, statistictable.go, totals.go: a measure over time, and its sums
-//   - records.go, refused.go, causes.go: the latest single records, and the devices that are refused
+//   - records.go: the latest single records; deviceuse.go, devicequery.go: the use of each device
+//   - refusals.go, refused.go, causes.go, asked.go: the devices that are refused, and why
 //   - used.go, shortages.go, waits.go: an item's use by day, the devices that found no room, and its queue
-//   - forecast.go, quotaneeded.go, suggested.go: when an item runs out, and how large its quota should be
 //   - supply.go: the forecast of items that serve the same requests
+//   - forecast.go, demand.go, quotaneeded.go, suggested.go: when an item runs out, and how large its quota should be
 //   - report*.go, renewals.go: the report of a period, and its mail
-//   - measures.go: the numbers that alerts look at
+//   - measures.go, failures.go: the numbers that alerts look at
 package usage

@@ -7,38 +7,33 @@ import (
 	"muster/internal/calendar"
 )
 
-// failureHours is the period in which failures count: the present hour and the
-// 23 before it [ALRT-4].
-const failureHours = 24
-
-// Failures measures the share of a project's requests that were refused [ALRT-4].
-func (r *Reader) Failures(p *catalog.Project) alerts.Measure {
-	scope, last := engine.Scope{Project: p.Ordinal}, engine.Hour.At(r.now)
-	first := last - failureHours + 1
-	m := alerts.Measure{
-		Rule: alerts.Failures, Subject: p.ID, Title: p.Name,
-		Value:  sum(r.values(scope, engine.Denials, engine.Hour, first, last)),
-		Paused: p.Disabled || len(r.gaps(engine.Denials, engine.Hour, first, last)) > 0,
-	}
-	if m.Value > 0 {
-		m.Of = m.Value + sum(r.values(scope, engine.Authorizations, engine.Hour, first, last))
-		m.Devices = r.devicesAsking(p)
-	}
-	return m
-}
-
-// devicesAsking counts the distinct devices among the latest authorizations and
-// denials of 24 hours, of which about 1,000 a day are kept.
-func (r *Reader) devicesAsking(p *catalog.Project) uint64 {
-	devices := map[[16]byte]struct{}{}
-	for _, kind := range []engine.RecordKind{engine.AuthorizationRecords, engine.DenialRecords} {
-		for _, day := range []uint32{r.today() - 1, r.today()} {
-			for _, rec := range r.records(kind, p.Ordinal, day) {
-				if rec.Time > r.now-calendar.DaySeconds && rec.UUID != [16]byte{} {
-					devices[rec.UUID] = struct{}{}
-				}
+// Failures measures, for each project, the share of its devices that were refused within 24 hours [ALRT-4].
+func (r *Reader) Failures() (list []alerts.Measure) {
+	since := r.now - calendar.DaySeconds + 1
+	refusals, _ := r.refusals(engine.Scope{}, since)
+	refused, devices := map[uint32]uint64{}, map[uint32]uint64{}
+	for _, x := range refusals {
+		refused[x.Project]++
+		r.Do(func(c *engine.Core) {
+			if !c.HadContact(x.UUID, x.Project, since) {
+				devices[x.Project]++
 			}
-		}
+		})
 	}
-	return uint64(len(devices))
+	if len(refusals) > 0 {
+		next := uint32(0)
+		r.Steps(func(c *engine.Core) bool {
+			next = c.CountContacts(since, next, devices)
+			return next == 0
+		})
+	}
+	r.EndTurn()
+	for p := range catalog.All(r.cat.Projects) {
+		m := alerts.Measure{Rule: alerts.Failures, Subject: p.ID, Title: p.Name, Value: refused[p.Ordinal], Paused: p.Disabled}
+		if m.Value > 0 {
+			m.Of, m.Devices = devices[p.Ordinal], devices[p.Ordinal]
+		}
+		list = append(list, m)
+	}
+	return list
 }

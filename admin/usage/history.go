@@ -1,10 +1,10 @@
 package usage
 
 import (
-	"slices"
 	"time"
 
 	"muster/engine"
+	"muster/engine/catalog"
 	"muster/internal/calendar"
 )
 
@@ -16,9 +16,6 @@ const NotKnown = "not known"
 // HistoryDays is for how many days single records are kept.
 const HistoryDays = 35
 
-// fullDayRecords is the number of records from which a project's day may be incomplete.
-const fullDayRecords = 1000
-
 // timeline says which part of the past is known at a moment.
 type timeline struct {
 	now, beginning int64 // unix seconds; nothing was counted before the beginning
@@ -29,6 +26,7 @@ type timeline struct {
 type history interface {
 	Gaps(m engine.Measure, g engine.Grain, first, last uint32) []engine.Gap
 	RecordsFrom(kind engine.RecordKind) uint32
+	CountedFrom() int64
 }
 
 func (t *timeline) today() uint32 { return engine.Day.At(t.now) }
@@ -65,37 +63,10 @@ func (t *timeline) recordsFrom(first uint32, kinds ...engine.RecordKind) uint32 
 	return from
 }
 
-// denials visits the denials of a project from the day first until today, oldest first. code selects them; 0 selects
-// all. It returns the days that have lost records. The counters reveal those days, and the days without denials.
-func (r *Reader) denials(project uint32, code engine.Code, first uint32, visit func(*engine.Record)) (lost []uint32) {
-	today, scope := r.today(), engine.Scope{Project: project}
-	lines := r.series(span{scope: scope, measure: engine.Denials, grain: engine.Day, first: first, last: today})
-	lines = slices.DeleteFunc(lines, func(l engine.Series) bool { return code != 0 && l.Code != code })
-	if len(lines) == 0 { // there never was one
-		return nil
-	}
-	gaps := r.gaps(engine.Denials, engine.Day, first, today)
-	for day := first; day <= today; day++ {
-		var counted, found uint64
-		for _, line := range lines {
-			counted += line.Values[day-first]
-		}
-		exact := !slices.ContainsFunc(gaps, func(g engine.Gap) bool { return g.First <= day && day <= g.Last })
-		var records []engine.Record
-		if (counted > 0 || !exact) && day >= today-HistoryDays {
-			records = r.records(engine.DenialRecords, project, day)
-		}
-		for i := range slices.Backward(records) {
-			if code == 0 || records[i].Code == code {
-				found++
-				visit(&records[i])
-			}
-		}
-		if found < counted || !exact && (len(records) >= fullDayRecords || r.recordsFrom(day, engine.DenialRecords) != 0) {
-			lost = append(lost, day)
-		}
-	}
-	return lost
+// lacksRecords says whether a project's day has lost records of a kind, to newer ones or to a full table.
+func (r *Reader) lacksRecords(kind engine.RecordKind, p *catalog.Project, day uint32) (lost bool) {
+	r.Do(func(c *engine.Core) { lost = c.LostRecord(kind, p.Ordinal, day) != 0 })
+	return lost || r.recordsFrom(day, kind) != 0
 }
 
 // knownFromText is the field knownFrom of an answer with records of some kinds since the day first.
@@ -103,8 +74,27 @@ func (t *timeline) knownFromText(first uint32, kinds ...engine.RecordKind) strin
 	return dayText(t.recordsFrom(first, kinds...))
 }
 
-// ReportsKnownFrom is the field knownFrom of an answer about the reports since a moment. It is for edits in the decider.
-func ReportsKnownFrom(c *engine.Core, since time.Time) string {
+// RejectableFrom is the day after the last one on which a withdrawal may miss reports without saying how many, or "".
+// Such a day has neither all its records nor the device's sum. It is for edits in the decider.
+func RejectableFrom(c *engine.Core, w *engine.Withdrawal) string {
 	past := timeline{c.Unix(), beginning(c.Edit.Current(), c.Unix()), c.History()}
-	return past.knownFromText(dayAt(since), engine.ReportRecords)
+	device, err := c.Device(w.UUID)
+	if err != nil {
+		return ""
+	}
+	first := engine.Day.At(max(w.From, past.beginning))
+	for day := engine.Day.At(max(0, min(w.To-1, past.now))); day >= first; day-- {
+		if c.UseGapIn(engine.DayPeriod(day)).HasAllServed() {
+			continue
+		}
+		if from := past.recordsFrom(day, engine.ReportRecords); from != 0 {
+			return dayText(from)
+		}
+		for _, seat := range device.Seats {
+			if c.LostRecord(engine.ReportRecords, seat.Project, day) >= max(w.From, 1) {
+				return dayText(day + 1)
+			}
+		}
+	}
+	return ""
 }

@@ -22,9 +22,11 @@ const turnTime = time.Millisecond
 // Long computations go to [Reader.AfterTurn].
 type Reader struct {
 	timeline
-	cat    *catalog.Catalog
-	titles func() func(*catalog.Item) string // made at the first use
-	agreed license.Release                   // the release that all nodes of the cluster run
+	cat       *catalog.Catalog
+	titles    func() func(*catalog.Item) string // made at the first use
+	agreed    license.Release                   // the release that all nodes of the cluster run
+	demands   map[uint32]*demand                // by item
+	uncounted map[uint32][]uint32               // by project, see uncountedShortages
 
 	decide   func(func(*engine.Core) error) error
 	core     *engine.Core  // nil between turns
@@ -39,6 +41,7 @@ type Reader struct {
 func Read(ctx context.Context, d objects.Decider, cat *catalog.Catalog, now int64, f func(*Reader)) error {
 	r := &Reader{
 		cat: cat, returned: make(chan struct{}), ended: make(chan error),
+		demands: map[uint32]*demand{}, uncounted: map[uint32][]uint32{},
 		decide: func(turn func(*engine.Core) error) error { return d.Do(ctx, turn) },
 	}
 	r.titles = sync.OnceValue(func() func(*catalog.Item) string { return titlesOf(cat) })
@@ -154,12 +157,6 @@ func (r *Reader) values(scope engine.Scope, m engine.Measure, g engine.Grain, fi
 func (r *Reader) records(kind engine.RecordKind, project, day uint32) (list []engine.Record) {
 	r.Do(func(c *engine.Core) { list = c.Records(kind, project, day) })
 	return list
-}
-
-// device is nil for a device that was never served.
-func (r *Reader) device(uuid [16]byte) (d *engine.DeviceView) {
-	r.Do(func(c *engine.Core) { d, _ = c.Device(uuid) })
-	return d
 }
 
 // titlesOf returns a function that gives an item's name for people.

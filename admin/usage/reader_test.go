@@ -36,7 +36,7 @@ func TestReaderTakesTurns(t *testing.T) {
 func TestReaderOfStoppingServer(t *testing.T) {
 	b := newServer(t)
 	err := Read(t.Context(), b, b.Catalog(), b.Time.Unix(), func(r *Reader) {
-		rows := reportRows{report: &Report{}, Period: Period{to: b.Time}, refused: r.shortages([]uint32{1}, r.today())}
+		rows := reportRows{report: &Report{}, Period: Period{to: b.Time}}
 		r.EndTurn()
 		b.Refuse = objects.ErrUnavailable
 		for _, item := range r.cat.Items[1:] {

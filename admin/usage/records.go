@@ -7,6 +7,7 @@ import (
 
 	"muster/engine"
 	"muster/engine/catalog"
+	"muster/internal/quota"
 	"muster/internal/words"
 	"muster/license"
 )
@@ -37,7 +38,7 @@ type Record struct {
 	Item    string    `json:"item,omitempty"`   // the item, as LicenseId/ItemId
 	Slot    time.Time `json:"slot,omitzero"`    // the beginning of the 3 minutes in which a report's first use happened
 	Count   uint32    `json:"count,omitempty"`  // scans or pages of a report, instances of an authorization
-	Module  string    `json:"module,omitempty"` // the module that a report names
+	Module  string    `json:"module,omitempty"` // the module that a report names; missing if it has several
 	Code    int       `json:"code,omitempty"`   // the error code of a denial, such as 120
 	State   string    `json:"state,omitempty"`  // for a report: disputed, or rejected after it was counted
 	Text    string    `json:"text,omitempty"`   // what the code means
@@ -53,6 +54,9 @@ type RecordList struct {
 	Records []Record `json:"records"`         // the matching records, newest first
 	// Records before this day (YYYY-MM-DD) were deleted, so there may have been more; missing if none is lost [SOLD-5].
 	KnownFrom string `json:"knownFrom,omitempty"`
+	More      int    `json:"more,omitempty"` // the number of records that the parameter limit leaves out
+	// For disputed reports: the disputed uses whose records are gone. The use by device has them all.
+	Unlisted uint64 `json:"unlisted,omitempty"`
 }
 
 // RecordKinds maps the names in API paths to the kinds of records.
@@ -67,11 +71,23 @@ var deviceKinds = []engine.RecordKind{engine.ReportRecords, engine.Authorization
 func (r *Reader) DayRecords(p *catalog.Project, kind engine.RecordKind, day, item uint32, limit int) RecordList {
 	answer := RecordList{Records: []Record{}, KnownFrom: r.knownFromText(day, kind)}
 	for _, rec := range r.records(kind, p.Ordinal, day) {
-		if (item == 0 || rec.Item == item) && len(answer.Records) < limit {
+		switch {
+		case item != 0 && rec.Item != item:
+		case len(answer.Records) < limit:
 			answer.Records = append(answer.Records, r.labeled(p, kind, &rec))
+		default:
+			answer.More++
 		}
 	}
+	answer.noteLost(r, kind, p, day)
 	return answer
+}
+
+// noteLost moves KnownFrom behind a day that lacks records.
+func (l *RecordList) noteLost(r *Reader, kind engine.RecordKind, p *catalog.Project, day uint32) {
+	if r.lacksRecords(kind, p, day) {
+		l.KnownFrom = max(l.KnownFrom, dayText(day+1))
+	}
 }
 
 // DeviceRecords lists the records of a device in some projects over the last days, newest first.
@@ -91,6 +107,7 @@ func (r *Reader) DeviceRecords(uuid [16]byte, projects []*catalog.Project, days 
 func (l *RecordList) addDevice(r *Reader, p *catalog.Project, uuid [16]byte, first uint32) {
 	for day := r.today(); day >= first; day-- {
 		for _, kind := range deviceKinds {
+			l.noteLost(r, kind, p, day)
 			var records []engine.Record
 			r.Do(func(c *engine.Core) { records = c.DeviceRecords(kind, p.Ordinal, day, uuid) })
 			r.AfterTurn(func() {
@@ -107,8 +124,12 @@ func (r *Reader) Disputed(item *catalog.Item) RecordList {
 	answer := RecordList{Records: []Record{}, KnownFrom: r.knownFromText(r.today()-HistoryDays, engine.ReportRecords)}
 	for p := range catalog.All(r.cat.Projects) {
 		var reports []engine.Record
-		r.Do(func(c *engine.Core) { reports = c.DisputedReports(p.Ordinal, item.Ordinal) })
+		r.Do(func(c *engine.Core) {
+			reports = c.DisputedReports(p.Ordinal, item.Ordinal)
+			answer.Unlisted += c.Disputes(engine.Scope{Project: p.Ordinal, Item: item.Ordinal}).Open
+		})
 		for i := range reports {
+			answer.Unlisted = quota.Above(answer.Unlisted, uint64(reports[i].Count))
 			answer.Records = append(answer.Records, r.labeled(p, engine.ReportRecords, &reports[i]))
 		}
 	}
@@ -153,7 +174,9 @@ func recordView(cat *catalog.Catalog, project string, kind engine.RecordKind, re
 		view.Item = item.Name()
 	}
 	if kind == engine.ReportRecords {
-		view.Module = moduleName(cat, rec.Module)
+		if rec.Module != engine.SeveralModules {
+			view.Module = moduleName(cat, rec.Module)
+		}
 		switch {
 		case rec.Disputed:
 			view.State = "disputed"
@@ -170,7 +193,7 @@ func recordView(cat *catalog.Catalog, project string, kind engine.RecordKind, re
 
 // Rows gives the list as a table.
 func (l *RecordList) Rows(row func(...string)) {
-	row("time", "kind", "project", "device", "item", "slot", "count", "module", "code", "text", "label", "cause")
+	row("time", "kind", "project", "device", "item", "slot", "count", "module", "code", "text", "label", "cause", "list")
 	for _, rec := range l.Records {
 		slot, code := "", ""
 		if !rec.Slot.IsZero() {
@@ -180,6 +203,15 @@ func (l *RecordList) Rows(row func(...string)) {
 			code = strconv.Itoa(rec.Code)
 		}
 		row(rec.Time.Format(time.RFC3339), rec.Kind, rec.Project, rec.Device, rec.Item, slot,
-			strconv.FormatUint(uint64(rec.Count), 10), rec.Module, code, rec.Text, rec.Label, rec.Cause)
+			strconv.FormatUint(uint64(rec.Count), 10), rec.Module, code, rec.Text, rec.Label, rec.Cause,
+			completeness(l.KnownFrom, l.More))
 	}
+}
+
+// completeness is the column "list" of a table: a file has no other place to say that rows are missing [STAT-5].
+func completeness(knownFrom string, more int) string {
+	if knownFrom != "" || more > 0 {
+		return "only the latest"
+	}
+	return "complete"
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"muster/engine"
 	"muster/engine/catalog"
 	"muster/internal/web"
 	"muster/internal/words"
@@ -22,6 +23,8 @@ type Report struct {
 	To      time.Time    `json:"to"`                // the last day of the period
 	Made    time.Time    `json:"made"`              // when the report was calculated
 	Items   []ItemReport `json:"items"`             // the use of each item
+	// Until this day (YYYY-MM-DD), late reports of offline devices may add to the use; missing afterwards [SLOT-1].
+	LateUntil string `json:"lateUntil,omitempty"`
 	// ProjectsLeftOut says that some items lack their projects, as there are too many: ask for fewer items.
 	ProjectsLeftOut bool `json:"projectsLeftOut,omitempty"`
 	// The items that end soon or have just ended, whatever the period; only on the first page.
@@ -58,6 +61,11 @@ type ItemReport struct {
 	NotReported uint64 `json:"notReported,omitempty"`
 	// Suggested is the quota to order next, by recent use, whatever the period; missing if that is not known.
 	Suggested uint64 `json:"suggested,omitempty"`
+	// If the quota was too small: the most seats that were held, awaited or refused at a time in the period, together
+	// with the items that serve the same requests [STAT-7].
+	Needed uint64 `json:"needed,omitempty"`
+	// The license was revised after the period began. The fields quota and sold are the current ones.
+	Revised bool `json:"revised,omitempty"`
 
 	Every string `json:"every,omitempty"` // how often the quota starts again: month or year; missing: never [PER-1]
 	// If the quota starts again: the scans or pages of the busiest month or year that the report touches, also on days
@@ -67,7 +75,7 @@ type ItemReport struct {
 
 	Earlier *uint64 `json:"earlier,omitempty"` // the field used, for the period before the previous one
 	// NotKnown names the fields whose history is lost in part: used, before, earlier, mostInPeriod, queue, rejected,
-	// notReported or suggested. They are missing, or not reliable [SOLD-5].
+	// notReported, refused or suggested. They are missing, or not reliable [SOLD-5].
 	NotKnown []string `json:"notKnown,omitempty"`
 
 	Projects []ProjectUse `json:"projects,omitempty"` // with byProject: the projects that used it, the busiest first
@@ -102,6 +110,8 @@ func (r *ItemReport) UsedEarlier() uint64 { return *cmp.Or(r.Earlier, new(uint64
 // RefusedText is Refused, and whether there may be more.
 func (r *ItemReport) RefusedText() string {
 	switch {
+	case !r.Known("refused"):
+		return "about " + words.Number(r.Refused)
 	case r.RefusedSince == "":
 		return words.Number(r.Refused)
 	case r.Refused == 0:
@@ -126,24 +136,34 @@ func ParsePeriod(text string, now int64) (p Period, err error) {
 
 // Report reads the use of some items. The report is whole when [Read] returns.
 func (r *Reader) Report(p Period, items []*catalog.Item, byProject bool) *Report {
+	r.EndTurn() // the rows of many items take long to allocate
 	report := &Report{
 		Period: p.name, Title: periodTitle(p.from, p.months), From: p.from, To: p.to.AddDate(0, 0, -1),
 		Made:  words.UnixTime(r.now),
 		Items: make([]ItemReport, 0, len(items)),
-		Method: fmt.Sprintf("Days are those of UTC. For seats, the report shows the most in use at a time. "+
-			"For scans and pages, it shows the sum that counts against the quota. "+
-			"Refusals are kept for %d days. %s",
-			HistoryDays, suggestedMethod),
+		Method: "Days are those of UTC. For seats, the report shows the most in use at a time. " +
+			"For scans and pages, it shows the sum that counts against the quota. " +
+			"A device that found no room counts as refused once. " + suggestedMethod,
 	}
 	rows := reportRows{report: report, Period: p, byProject: byProject}
-	rows.refused = r.shortages(projectsOfOrganizations(r.cat, items), dayAt(p.from))
+	if late := p.to.Unix() + engine.LateSeconds; r.now < late {
+		report.LateUntil = dayText(engine.Day.At(late - 1))
+	}
 	for item := range catalog.All(items) {
 		if item.Product != "" && item.Start < p.to.Unix() {
 			rows.read(r, item)
 		}
 	}
-	r.advise(report)
+	r.advise(report, p)
 	return report
+}
+
+// LateText is a sentence about LateUntil, without its full stop; "" if no late report can arrive.
+func (r *Report) LateText() string {
+	if r.LateUntil == "" {
+		return ""
+	}
+	return "devices that were offline can still report use of this period until " + words.Date(r.LateUntil)
 }
 
 // Rows gives the report as a table.

@@ -13,7 +13,7 @@ import (
 )
 
 // advise adds the advice to the rows of a report. It judges together the items that serve the same requests [STAT-8].
-func (r *Reader) advise(report *Report) {
+func (r *Reader) advise(report *Report, p Period) {
 	r.EndTurn() // completes the rows
 	var items []*catalog.Item
 	a := adviser{rows: map[uint32]*ItemReport{}, from: report.From, now: report.Made}
@@ -23,7 +23,9 @@ func (r *Reader) advise(report *Report) {
 			a.rows[i.Ordinal] = &report.Items[n]
 		}
 	}
-	for n, cover := range r.Covers(items) {
+	covers := r.Covers(items)
+	a.addMissingRows(r, p, covers)
+	for n, cover := range covers {
 		i, row := items[n], a.rows[items[n].Ordinal]
 		if cover.Supply != nil && remaining(i) > 0 {
 			row.Outlook = ""
@@ -39,6 +41,23 @@ type adviser struct {
 	rows map[uint32]*ItemReport // by item ordinal
 	from time.Time              // the start of the period
 	now  time.Time
+}
+
+// addMissingRows reads the items of the supplies that a page or a filter has left out of the report.
+func (a *adviser) addMissingRows(r *Reader, p Period, covers []catalog.Cover) {
+	for _, cover := range covers {
+		for _, i := range cmp.Or(cover.Supply, &catalog.Supply{}).Counted {
+			if a.rows[i.Ordinal] != nil {
+				continue
+			}
+			other := reportRows{report: &Report{}, Period: p}
+			other.read(r, i)
+			r.EndTurn()
+			if len(other.report.Items) > 0 {
+				a.rows[i.Ordinal] = &other.report.Items[0]
+			}
+		}
+	}
 }
 
 // advice is what an operator can do next about an item: about its quota, and about its renewal.
@@ -80,19 +99,23 @@ func (a *adviser) quotaAdvice(i *catalog.Item, cover catalog.Cover) string {
 	return a.total(supply).shortage(supply, horizonOf(i, cover, a.now.Unix()), a.now)
 }
 
-// total is the row of a supply's lead, with the demand of all its items. It leaves out the refusals if a purchase since
-// the start of the period has made the supply large enough.
+// total is the row of a supply's lead, with the demand of all its items. It leaves out the refusals if a purchase or
+// a revision since the start of the period has made the supply large enough.
 func (a *adviser) total(s *catalog.Supply) *ItemReport {
 	total := *a.rows[s.Lead.Ordinal]
 	for _, i := range s.Counted {
 		if row := a.rows[i.Ordinal]; row != nil && i.Ordinal != s.Lead.Ordinal {
 			total.Suggested += row.Suggested
+			total.Needed = max(total.Needed, row.Needed)
 			total.Refused, total.overQuota = max(total.Refused, row.Refused), max(total.overQuota, row.overQuota)
 		}
 	}
 	isNew := func(i *catalog.Item) bool { return max(i.Start, i.License.Imported) > a.from.Unix() }
-	fits := s.Lead.ChargeWay.Metered() || total.Known("suggested") && total.Suggested <= sumOfQuotas(s.Counted)
-	if len(s.Items) > 1 && s.Left() > 0 && fits && slices.ContainsFunc(s.Counted, isNew) {
+	fits := s.Left() > 0
+	if s.Lead.TakesSeats() {
+		fits = total.Known("suggested") && max(total.Needed, total.Suggested) <= sumOfQuotas(s.Counted)
+	}
+	if (len(s.Items) > 1 || total.Revised) && fits && slices.ContainsFunc(s.Counted, isNew) {
 		total.Refused, total.overQuota = total.Refused-total.overQuota, 0
 	}
 	return &total
@@ -130,11 +153,11 @@ func (r *ItemReport) shortage(s *catalog.Supply, h horizon, now time.Time) strin
 
 // otherAdvice is for an item without a shortage, and without a renewal that is due.
 func (r *ItemReport) otherAdvice(i *catalog.Item) string {
-	needed := max(r.Used, r.Suggested)
+	needed := max(r.Used, r.Needed, r.Suggested)
 	switch {
 	case r.RefusedSince != "" && r.Known("used"):
 		return "devices found no room before " + words.Date(r.RefusedSince) +
-			", but it is no longer known whether on this item: ask its users before you order"
+			", but it is not known whether on this item: ask its users before you order"
 	case !r.Known("used") || !r.Known("suggested"):
 		return "a part of its history is not known: ask its users before you order"
 	case i.TakesSeats() && !i.Perpetual() && r.Used > 0 && needed*10 < i.Quota*7:

@@ -25,6 +25,7 @@ func (r *ItemReport) line() string {
 	switch {
 	case !r.Known("used"):
 		text = r.Title + ": the use is " + NotKnown
+	case r.Revised: // the quota may have been another one
 	case r.Every == "year" && r.Known("mostInPeriod"):
 		text += fmt.Sprintf(", %s of %s this year", words.Number(r.MostInPeriod), words.Number(r.Quota))
 	case way.Metered():

@@ -3,10 +3,10 @@ package usage
 import (
 	"cmp"
 	"slices"
+	"strconv"
 
 	"muster/engine"
 	"muster/engine/catalog"
-	"muster/internal/itemwords"
 	"muster/internal/quota"
 )
 
@@ -77,7 +77,20 @@ func (r *ItemReport) setProjects(i *catalog.Item, list []ProjectUse) {
 		list = append(list, ProjectUse{Name: "Former projects", Used: rest})
 	}
 	for n := range list {
-		list[n].UsedText = itemwords.UseInPeriod(&i.Item, list[n].Used)
+		list[n].UsedText = r.useText(i, list[n].Used)
 	}
 	r.Projects = list
+}
+
+// ProjectRows gives the use by project as a table.
+func (r *Report) ProjectRows(row func(...string)) {
+	row("item", "description", "charge way", "project", "project name", "used")
+	for _, i := range r.Items {
+		for _, p := range i.Projects {
+			row(i.Item, i.Description, i.ChargeWay, p.Project, p.Name, strconv.FormatUint(p.Used, 10))
+		}
+		if i.Projects == nil && (i.Used > 0 || !i.Known("used")) {
+			row(i.Item, i.Description, i.ChargeWay, "", "All projects", i.Shown("used", strconv.FormatUint(i.Used, 10)))
+		}
+	}
 }

@@ -14,7 +14,6 @@ import (
 type reportRows struct {
 	Period
 	report    *Report
-	refused   *shortages
 	byProject bool
 	pairs     int // pairs of project and item read so far; see projectPairsMax
 }
@@ -33,31 +32,39 @@ func (m *reportRows) read(r *Reader, i *catalog.Item) {
 	if period := i.PeriodAt(max(m.from.Unix(), i.Start, 1)); period.From != 0 {
 		first = min(first, engine.Day.At(period.From))
 	}
-	past, queue := r.past(i, first), r.waitsIn(i, m.begin(i, 0), dayAt(m.to))
-	var seats *demand
-	lately, tomorrow := r.today()-quotaNeededDays, r.today()+1
-	if i.TakesSeats() && (m.refused.overQuota.refusedSince(i, lately) || m.refused.knownFrom(i, lately, tomorrow) != 0) {
-		seats = r.demand(i, m.refused)
+	f := itemFacts{past: r.past(i, first), queue: r.waitsIn(i, m.begin(i, 0), dayAt(m.to))}
+	if i.TakesSeats() {
+		f.seats = r.demand(i)
 	}
-	projects := m.readProjects(r, past)
-	r.AfterTurn(func() { m.add(past, r.titles()(i), queue, seats, projects) })
+	f.refused, f.projects = r.shortages(i, m.Period, f.seats), m.readProjects(r, f.past)
+	r.AfterTurn(func() { m.add(f, r.titles()(i)) })
 }
 
-func (m *reportRows) add(p *itemPast, title string, queue *Waits, seats *demand, projects []ProjectUse) {
-	i := p.item
+// itemFacts are what is read of an item for its row.
+type itemFacts struct {
+	past     *itemPast
+	queue    *Waits
+	refused  shortages
+	seats    *demand
+	projects []ProjectUse
+}
+
+func (m *reportRows) add(f itemFacts, title string) {
+	p, i := f.past, f.past.item
 	row := ItemReport{
 		Item: i.Name(), Description: i.Description, Product: i.Product, ChargeWay: i.ChargeWay.String(), Quota: i.Quota,
 		LastDay: license.LastDay(i.Expiry), Expiry: words.UnixTime(i.Expiry), Every: i.Every.String(),
 		Title: title, Sold: itemwords.Quantity(&i.Item),
+		Revised: i.License.File.Revision > 1 && i.License.Imported > m.from.Unix(),
 	}
 	m.addUse(&row, p)
-	row.UsedText = row.Shown("used", itemwords.UseInPeriod(&i.Item, row.Used))
-	row.setProjects(i, projects)
+	row.UsedText = row.Shown("used", row.useText(i, row.Used))
+	row.setProjects(i, f.projects)
 	row.Before, row.Earlier = m.usedBefore(&row, p, "before", 1), m.usedBefore(&row, p, "earlier", 2)
 	m.addMostInPeriod(&row, p)
-	m.addRefused(&row, p)
+	row.addRefused(f.refused)
 	if i.Usage.Waits.Load() > 0 && row.noteKnown("queue", p.known(m.begin(i, 0), dayAt(m.to))) {
-		row.Queue = queue
+		row.Queue = f.queue
 	}
 	row.addOutlook(p)
 	gone := i.Removed || i.License.Archived
@@ -66,7 +73,7 @@ func (m *reportRows) add(p *itemPast, title string, queue *Waits, seats *demand,
 	}
 	if !gone && !row.paceUnknown {
 		var known bool
-		row.Suggested, known = p.suggested(seats, row.runsOut)
+		row.Suggested, known = p.suggested(f.seats, row.runsOut)
 		row.noteKnown("suggested", known)
 	}
 	m.report.Items = append(m.report.Items, row)
@@ -122,12 +129,18 @@ func (m *reportRows) addMostInPeriod(row *ItemReport, p *itemPast) {
 	row.noteKnown("mostInPeriod", known)
 }
 
-func (m *reportRows) addRefused(row *ItemReport, p *itemPast) {
-	from, to := dayAt(m.from), dayAt(m.to)
-	row.Refused, row.overQuota = m.refused.all.devices(p.item, from, to), m.refused.overQuota.devices(p.item, from, to)
-	if day := m.refused.knownFrom(p.item, from, to); day != 0 {
-		row.RefusedSince = dayText(max(day, p.today()-HistoryDays))
+func (r *ItemReport) addRefused(s shortages) {
+	r.Refused, r.overQuota, r.RefusedSince = int(s.Devices), int(s.OverQuota), dayText(s.knownFrom)
+	r.Needed = s.needed
+	r.noteKnown("refused", !s.Repeats)
+}
+
+// useText describes a use in the period. It names the quota only if that was the same all the time.
+func (r *ItemReport) useText(i *catalog.Item, used uint64) string {
+	if r.Revised && i.TakesSeats() {
+		return "up to " + words.Number(used) + " in use"
 	}
+	return itemwords.UseInPeriod(&i.Item, used)
 }
 
 func (r *ItemReport) addOutlook(p *itemPast) {

@@ -7,89 +7,71 @@ import (
 	"muster/engine/catalog"
 )
 
-// shortages are the check-ins that found no room, by the records of the last HistoryDays.
+// shortages are the devices for which an item had no room in a period.
 type shortages struct {
-	cat       *catalog.Catalog
-	all       attemptsByItem
-	overQuota attemptsByItem      // without those that only a cap or a reserve refused
-	lost      map[uint32][]uint32 // by project: the days on which some have no record any more
+	engine.Shortages
+	needed    uint64 // the most seats of its pool at a time; 0 unless the quota was too small
+	knownFrom uint32 // see [Reader.shortagesKnownFrom]
 }
 
-// attemptsByItem are check-ins by the ordinal of their item, and by device.
-type attemptsByItem map[uint32]map[[16]byte][]attempt
-
-func (a attemptsByItem) add(rec *engine.Record) {
-	if a[rec.Item] == nil {
-		a[rec.Item] = map[[16]byte][]attempt{}
+// shortages reads those of an item. seats is nil for an item without seats.
+func (r *Reader) shortages(i *catalog.Item, p Period, seats *demand) (s shortages) {
+	r.Do(func(c *engine.Core) { s.Shortages = c.Shortages(i.Ordinal, p.from.Unix(), p.months) })
+	s.knownFrom = r.shortagesKnownFrom(i, dayAt(p.from), dayAt(p.to))
+	if seats == nil || s.OverQuota == 0 || s.knownFrom != 0 || s.Repeats {
+		return s
 	}
-	a[rec.Item][rec.UUID] = append(a[rec.Item][rec.UUID], attempt{at: rec.Time})
+	last := dayAt(p.to) - 1
+	first := min(max(dayAt(p.from), engine.Day.At(r.beginning)), last)
+	s.needed = highest(r.neededIn(seats.counted, engine.Day, first, last))
+	if items := seats.inForceWith(i, r.now); len(items) > 1 && s.needed <= sumOfQuotas(items) && seats.hasShares(r.cat) {
+		s.OverQuota = 0 // another item of the pool has the seats
+	}
+	return s
 }
 
-// devices counts the devices that an item refused between two days; to is excluded.
-func (a attemptsByItem) devices(i *catalog.Item, from, to uint32) (n int) {
-	within := func(ask attempt) bool {
-		return !ask.served && engine.Day.At(ask.at) >= from && engine.Day.At(ask.at) < to
+// shortagesKnownFrom is the day after the last day on which an older release may have had no room on an item, or 0.
+// It looks at the days between from and to; to is excluded.
+func (r *Reader) shortagesKnownFrom(i *catalog.Item, from, to uint32) (day uint32) {
+	from = max(from, engine.Day.At(max(i.Start, 0)))
+	if r.history.CountedFrom() <= engine.DayPeriod(from).Start() {
+		return 0
 	}
-	for _, all := range a[i.Ordinal] {
-		if slices.ContainsFunc(all, within) {
-			n++
-		}
-	}
-	return n
-}
-
-// refusedSince reports whether an item has refused a device since a day.
-func (a attemptsByItem) refusedSince(i *catalog.Item, from uint32) bool {
-	for _, all := range a[i.Ordinal] {
-		if engine.Day.At(slices.MaxFunc(all, byTime).at) >= from {
-			return true
-		}
-	}
-	return false
-}
-
-// shortages reads the shortages of some projects. It finds lost records back to the day first.
-func (r *Reader) shortages(projects []uint32, first uint32) *shortages {
-	found := &shortages{cat: r.cat, all: attemptsByItem{}, overQuota: attemptsByItem{}, lost: map[uint32][]uint32{}}
-	first = min(max(first, engine.Day.At(r.beginning)), r.today()-HistoryDays)
-	for _, project := range projects {
-		lost := r.denials(project, engine.NoRoom, first, func(rec *engine.Record) {
-			found.all.add(rec)
-			if !refusedByShare(rec) {
-				found.overQuota.add(rec)
-			}
-		})
-		if lost != nil {
-			found.lost[project] = lost
-		}
-	}
-	return found
-}
-
-// knownFrom is the day after the last day on which the item may have lost refusals, or 0 if there is none. It looks at
-// the days between from and to; to is excluded.
-func (f *shortages) knownFrom(i *catalog.Item, from, to uint32) (day uint32) {
-	for _, project := range f.cat.ItemProjects(i) {
-		lost := f.lost[project]
-		end, _ := slices.BinarySearch(lost, to)
-		if end > 0 && lost[end-1] >= from {
-			day = max(day, lost[end-1]+1)
+	for _, project := range r.cat.ItemProjects(i) {
+		days := r.uncountedShortages(project)
+		if end, _ := slices.BinarySearch(days, to); end > 0 && days[end-1] >= from {
+			day = max(day, days[end-1]+1)
 		}
 	}
 	return day
 }
 
-// projectsOfOrganizations are the projects of the items' organizations: an item may have left the project that
-// refused devices.
-func projectsOfOrganizations(cat *catalog.Catalog, items []*catalog.Item) (projects []uint32) {
-	organizations := map[string]bool{}
-	for item := range catalog.All(items) {
-		organizations[item.License.File.OrganizationID] = true
+// uncountedShortages are the days on which a project had no room for a device, and no item has counted that.
+func (r *Reader) uncountedShortages(project uint32) []uint32 {
+	days, known := r.uncounted[project]
+	if known {
+		return days
 	}
-	for p := range catalog.All(cat.Projects) {
-		if organizations[p.Organization] {
-			projects = append(projects, p.Ordinal)
+	first := engine.Day.At(r.beginning)
+	last := max(first, engine.Day.At(r.history.CountedFrom()))
+	if all := r.noRoom(project, engine.Denials, first, last); all.values != nil {
+		counted := r.noRoom(project, engine.ItemDenials, last, last)
+		for day := first; day <= last; day++ {
+			if sum(all.in(day, day+1)) > sum(counted.in(day, day+1)) {
+				days = append(days, day)
+			}
 		}
 	}
-	return projects
+	r.uncounted[project] = days
+	return days
+}
+
+func (r *Reader) noRoom(project uint32, m engine.Measure, first, last uint32) byDay {
+	scope := engine.Scope{Project: project}
+	for _, line := range r.series(span{scope: scope, measure: m, grain: engine.Day, first: first, last: last}) {
+		if line.Code == engine.NoRoom {
+			return byDay{first, line.Values}
+		}
+	}
+	return byDay{}
 }

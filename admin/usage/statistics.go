@@ -110,7 +110,7 @@ func (s *span) byItem() bool { return s.measure == engine.Concurrency && s.scope
 // Statistics reads a statistic.
 func (r *Reader) Statistics(q *Query) *Statistics {
 	answer := q.head
-	answer.setGaps(q.grain, r.gaps(q.measure, q.grain, q.first, q.last))
+	answer.setGaps(q.grain, r.gaps(q.measure.In(q.scope), q.grain, q.first, q.last))
 	if q.byItem() {
 		answer.readPeaks(r, q.span)
 	} else {

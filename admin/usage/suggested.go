@@ -9,25 +9,24 @@ import (
 )
 
 const suggestedMethod = "Suggested seats are those needed in the last 30 days, plus a year's growth if they will " +
-	"run out. Suggested scans and pages are those of the last year, or more if the last 90 days were busier " +
+	"run out. Items that serve the same requests share them. " +
+	"Suggested scans and pages are those of the last year, or more if the last 90 days were busier " +
 	"or the forecast is higher"
 
 // The present pace of scans and pages is that of the last paceDays, or of at least paceDaysMin since the first use.
 const paceDays, paceDaysMin = 90, 14
 
 // suggested is the quota to order next for the item, 0 with too little use. known is false if a part of its history
-// is lost. seats is nil unless devices found no room lately. runsOut says that the forecast ends before the license.
+// is lost. seats is nil for an item without seats. runsOut says that the forecast ends before the license.
 func (p *itemPast) suggested(seats *demand, runsOut bool) (need uint64, known bool) {
-	i, today := p.item, p.today()
+	i := p.item
 	switch {
 	case i.ChargeWay.Metered():
 		need, known = p.usesNeeded()
 	case !i.TakesSeats():
 		return 0, true
-	case seats != nil:
-		need, known = highest(seats.needed()), !seats.incomplete
 	default:
-		need, known = p.usedIn(today-quotaNeededDays, today+1), p.known(today-quotaNeededDays, today+1)
+		need, known = seats.partOf(i, p.now), seats.unknown == ""
 	}
 	if !known {
 		return 0, false

@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"slices"
 	"strconv"
+	"time"
 
 	"muster/engine"
+	"muster/internal/words"
 )
 
 // Totals are the sums of all history [STAT-1].
@@ -19,6 +21,8 @@ type Totals struct {
 	Undated uint64 `json:"undatedLines"`
 	// Device-slots or instance-slots drawn from the overuse budget; only for an item [CDEV-2].
 	OveruseSlots uint64 `json:"overuseSlots"`
+	// The denials of an item are known only since this upgrade of the server; missing if all are known [STAT-5].
+	DenialsFrom time.Time `json:"denialsFrom,omitzero"`
 }
 
 // DataTotal is the sum for one module or error code.
@@ -36,6 +40,9 @@ func (r *Reader) Totals(scope engine.Scope) Totals {
 	answer := Totals{
 		Uses: []DataTotal{}, Denials: []DataTotal{}, Authorizations: t.Authorizations,
 		Devices: t.Devices, Undated: t.Undated, OveruseSlots: t.Overuse,
+	}
+	if scope.Item != 0 {
+		answer.DenialsFrom = words.UnixTime(r.history.CountedFrom())
 	}
 	for module, n := range t.Uses {
 		if n > 0 {

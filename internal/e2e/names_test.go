@@ -19,7 +19,7 @@ func TestCommandsTakeNames(t *testing.T) {
 	c.send(http.MethodPost, "license-files", "text/plain", file, nil)
 
 	c.ok([]string{"key", "PhotoFix Pro"}, "muster1") // the project has the name of the first item
-	c.ok([]string{"item", "show", "photofix pro"}, "1001/a", "0 of 5 devices in use.")
+	c.ok([]string{"item", "show", "photofix pro"}, "1001/a", "0 of 5 devices in use;")
 	c.ok(words("item seats CAD/CAM"), "held")
 	c.ok(words("item list"), "CAD/CAM: 0 of 5 devices in use")
 	c.ok([]string{"project", "create", "--name", "Lab", "--items", "CAD/CAM,PhotoFix Pro"}, "1001/b", "1001/a")

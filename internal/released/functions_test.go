@@ -89,6 +89,7 @@ var functions = []function{
 	{route: "PUT /server/zone", body: `{"zone":"Europe/Berlin"}`, path: "/server/zone", shows: "Europe/Berlin"},
 	{route: "PUT /server/company", body: `{"name":"Northwind"}`, leader: license.Release5,
 		path: "/server/company", shows: "Northwind"},
+	{route: "PUT /server/device-use", body: `{"enabled":true}`, leader: license.Release7, all: license.Release7},
 	{route: "PUT /server/addresses", body: `{"addresses":[]}`},
 	{route: "POST /server/ticket-keys", body: `{}`},
 	{route: "PATCH /projects/{id}", body: `{"name":"renamed"}`},

@@ -178,12 +178,12 @@ func (u *upgrade) problems() error {
 	return err
 }
 
-// joinsOnlyIfItKnowsAll adds a node of a release to the upgraded cluster, which has loans and device licenses.
+// joinsOnlyIfItKnowsAll adds a node of a release to the upgraded cluster, which has use by device.
 func (u *upgrade) joinsOnlyIfItKnowsAll(p programs, r license.Release) {
 	u.t.Helper()
 	u.Upgrade(p.path("muster"))
-	if err := u.Join(u.ctx); (err == nil) != (r >= license.Release5) {
-		u.t.Errorf("a node of %s joins with the error %v; want it to join from %s on", r, err, license.Release5)
+	if err := u.Join(u.ctx); (err == nil) != (r >= license.Release7) {
+		u.t.Errorf("a node of %s joins with the error %v; want it to join from %s on", r, err, license.Release7)
 	}
 }
 

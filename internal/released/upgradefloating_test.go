@@ -2,11 +2,13 @@ package released
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"strings"
 	"testing"
 	"time"
 
+	"muster/admin"
 	"muster/client"
 	"muster/internal/testing/proof"
 	"muster/license"
@@ -34,9 +36,22 @@ func TestUpgradeWithFloatingSeats(t *testing.T) {
 	}
 	u.until("a whole cluster", u.problems)
 	u.renewUnder(0, devices)
+	u.hasUseByDevice(uint64(u.steps))
 	u.Upgrade(p.path("muster"))
 	if err := u.Join(ctx); err == nil || !strings.Contains(err.Error(), "runs an older muster") {
 		t.Errorf("a node of 1.1.0 that joins a cluster with packed rows gets %v, want a refusal", err)
+	}
+}
+
+// hasUseByDevice wants the uses since the upgrade by device, and the earlier ones as others. [STAT-6]
+func (u *upgrade) hasUseByDevice(billed uint64) {
+	var use admin.UseByDevice
+	answer, err := u.call(0, "GET", "/api/v1/device-use?period=term&item=400/floating", "")
+	if err := errors.Join(err, json.Unmarshal(answer, &use)); err != nil {
+		u.t.Fatal(err)
+	}
+	if use.Total.Uses != billed || len(use.Others) != 1 || use.Others[0].Uses >= billed || use.Incomplete == "" {
+		u.t.Errorf("got %s, want %d uses, some of them as others", answer, billed)
 	}
 }
 

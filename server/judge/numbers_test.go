@@ -108,6 +108,7 @@ func (w *world) audit([]string) bool {
 		if it.is(metered) {
 			same("metric of charged uses", metric(metrics, "used", it), shown.Charged)
 			same("statement", stated.Used(), shown.Charged)
+			same("sum over devices", w.usedByDevices(it), month[it.name()].Used)
 		}
 	}
 	return true
@@ -121,6 +122,16 @@ func (w *world) report(period string) map[string]admin.ItemReport {
 		rows[row.Item] = row
 	}
 	return rows
+}
+
+// usedByDevices adds up the devices of the current month, without the row of the others [STAT-6].
+func (w *world) usedByDevices(it *item) (uses uint64) {
+	var use admin.UseByDevice
+	w.mustCall("GET", "/api/v1/device-use?item="+it.name(), nil, &use)
+	for _, d := range use.Devices {
+		uses += d.Uses
+	}
+	return uses
 }
 
 func metric(text []byte, name string, it *item) uint64 {

@@ -251,7 +251,7 @@ func (r *runner) recordText(c *catalog.Catalog, kind engine.RecordKind, rec engi
 	case engine.DenialRecords:
 		text += fmt.Sprintf(" %d", rec.Code)
 	}
-	if rec.Module != 0 {
+	if rec.Module != 0 && rec.Module != engine.SeveralModules {
 		text += " of " + c.Modules[rec.Module]
 	}
 	if rec.Item != 0 {

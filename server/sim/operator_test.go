@@ -201,7 +201,7 @@ func (r *runner) rejectUse(s *statement, m []string) error {
 		return err
 	}
 	return r.operator(s, func(c *engine.Core) error {
-		_, err := c.Withdraw(uuid, r.now.Add(-d).Unix(), r.now.Unix()+1, nil)
+		_, err := c.Withdraw(engine.Withdrawal{UUID: uuid, From: r.now.Add(-d).Unix(), To: r.now.Unix() + 1})
 		return err
 	})
 }

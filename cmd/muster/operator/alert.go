@@ -184,7 +184,7 @@ func (a *connection) alertThresholds() *cobra.Command {
 	f.UintSliceVar(&daily, "daily-seats", nil, "percent of the quota, for device-daily items")
 	f.UintSliceVar(&uses, "uses", nil, "percent of the quota, for scan and page items")
 	f.UintSliceVar(&overuse, "overuse", nil, "percent of the overuse budget, for concurrent items")
-	f.UintSliceVar(&failures, "failures", nil, "percent of a project's requests in 24 hours that were refused")
+	f.UintSliceVar(&failures, "failures", nil, "percent of a project's devices that were refused in 24 hours")
 	f.Uint64Var(&in.FailureDevicesMin, "failure-devices", 0, "minimum number of distinct devices for --failures")
 	f.UintSliceVar(&expiry, "expiry", nil, "days before an item expires; 0 means when it expires")
 	f.UintSliceVar(&runsOut, "runs-out", nil, "days before the quota is used up, if that is before the item expires")

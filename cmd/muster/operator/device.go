@@ -35,7 +35,8 @@ func (a *connection) deviceCommands() *cobra.Command {
 		a.deviceCommand("block", "Refuse a device (error 161), such as a stolen laptop"),
 		a.deviceCommand("unblock", "Serve a blocked device again"),
 		a.deviceCommand("remove", "Forget a device that holds no seat: its place is free for a new device after a day"),
-		a.allowDeviceCommand(), a.clearCloneCommand(), free, a.rejectUseCommand(), a.tryDeviceCommand())
+		a.allowDeviceCommand(), a.clearCloneCommand(), free, a.rejectUseCommand(), a.tryDeviceCommand(),
+		a.deviceUseCommand(), a.countUseCommand())
 }
 
 // clearCloneCommand serves clones again: one, or all of a fleet that was made from one
@@ -92,12 +93,12 @@ func showDevice(t *table, d *admin.Device) {
 	}
 	t.row("blocked", d.Blocked)
 	t.line("")
-	t.row("APPLICATION", "PROJECT", "FIRST SEEN", "LAST SEEN", "REQUESTS", "STATE")
+	t.row("STREAM", "PROJECT", "FIRST SEEN", "LAST SEEN", "CHANGES", "STATE")
 	for _, s := range d.Streams {
 		t.row(s.Number, s.Project, s.FirstSeen.UTC().Format(time.DateOnly), s.LastSeen, s.Changes, streamState(&s))
 	}
 	t.line("")
-	t.row("ITEM", "STATE", "PROJECT", "ACTIVE UNTIL", "LAST USE")
+	t.row("SEAT ON", "STATE", "PROJECT", "ACTIVE UNTIL", "LAST USE")
 	for _, s := range d.Seats {
 		t.row(s.Item, seatState(&s), s.Project, s.ActiveUntil, lastUse(s.LastUse))
 		if s.Held && s.Freed && s.Freeing == engine.FreeingCounted {
@@ -183,7 +184,7 @@ func (a *connection) findDevicesCommand() *cobra.Command {
 }
 
 func (s *session) showDevices(t *table, page *admin.DevicePage) {
-	t.row("DEVICE", "LABEL", "BLOCKED", "APPLICATIONS", "ITEMS")
+	t.row("DEVICE", "LABEL", "BLOCKED", "APPLICATIONS", "SEATS ON")
 	for _, d := range page.Devices {
 		var held []string
 		for _, seat := range d.Seats {
@@ -215,13 +216,14 @@ func (a *connection) refusedDevicesCommand() *cobra.Command {
 	cmd := a.command("refused", "List the devices that were refused in the last 7 days, and not served since", cobra.NoArgs, func(s *session, _ []string) error {
 		return showAnswer(s, http.MethodGet, remote.Path("refused-devices")+remote.Query(s.cmd.Flags(), "project", "item", "limit"), nil, func(t *table, list *admin.RefusedDevices) {
 			s.noteLostRecords(list.KnownFrom)
-			t.row("DEVICE", "LABEL", "CODE", "WHY", "ITEM", "PROJECT", "SINCE", "LAST")
+			t.row("DEVICE", "LABEL", "CODE", "WHY", "ITEM", "PROJECT", "SINCE", "LAST", "REQUEST")
 			for _, d := range list.Devices {
 				if d.QueuePosition > 0 {
 					d.Text += fmt.Sprintf("; waits at position %d", d.QueuePosition)
 				}
-				t.row(d.Device, d.Label, d.Code, d.Reason(), d.Item, d.Project, d.Since, d.Time)
+				t.row(d.Device, d.Label, d.Code, d.Reason(), d.Item, d.Project, d.Since, d.Time, d.AskedText)
 			}
+			s.noteMore(list.More)
 		})
 	})
 	f := cmd.Flags()

@@ -13,8 +13,8 @@ func TestCommandsShowLostHistory(t *testing.T) { // [SOLD-5]
 	for _, c := range []struct{ command, answer, want string }{
 		{"report", `{"items": [{"notKnown": ["used"]}]}`, "not known"},
 		{"statistics", `{"times": [0], "series": [{"values": [0]}], "notKnown": [{}]}`, "not known"},
-		{"records p denials", lost, "before 24 Nov 2026"},
-		{"device refused", lost, "before 24 Nov 2026"},
+		{"records p denials", lost, "23 Nov 2026 and earlier"},
+		{"device refused", lost, "23 Nov 2026 and earlier"},
 		{"status", `{"ready": true, "limits": [{"warning": "Raise it."}]}`, "Raise it."},
 		{"alerts show", `{"met": [{"advice": "Raise it."}]}`, "Raise it."},
 	} {

@@ -246,6 +246,9 @@ func showUse(t *table, i *admin.Item) {
 	}
 	if i.QuotaNeeded != nil {
 		t.row("quota needed", i.QuotaNeeded.Text)
+		if i.QuotaNeeded.Incomplete {
+			t.row("reason", i.QuotaNeeded.Method)
+		}
 	}
 	t.row("held", i.Usage.Held)
 	t.row("authorizations", i.Usage.Authorizations)
@@ -300,6 +303,12 @@ func (a *connection) rejectUseCommand() *cobra.Command {
 			for _, i := range rejected.Items {
 				t.row(i.Item, i.Project, i.Uses)
 			}
+			if rejected.Remaining > 0 {
+				t.line("%s", words.Sentence(rejected.RemainingText()))
+			}
+			if in.DryRun {
+				t.line("This was a dry run: nothing has changed.")
+			}
 		})
 	})
 	f := cmd.Flags()
@@ -307,5 +316,6 @@ func (a *connection) rejectUseCommand() *cobra.Command {
 	f.StringVar(&to, "to", "", "last day, or the moment until which they came (default: now)")
 	f.StringVar(&in.Item, "item", "", "only of this item, by its name or LICENSE/ITEM")
 	f.StringVar(&in.Reason, "reason", "", "reason, for the audit")
+	f.BoolVar(&in.DryRun, "dry-run", false, "show what would be rejected, and change nothing")
 	return cmd
 }

@@ -19,6 +19,9 @@ func (a *connection) reportCommand() *cobra.Command {
 	cmd := a.command("report", short, cobra.NoArgs, func(s *session, _ []string) error {
 		path := remote.Path("report") + remote.Query(s.cmd.Flags(), "period", "format")
 		if format, _ := s.cmd.Flags().GetString("format"); format != "" {
+			if byProject {
+				path = withParameter(path, "rows=projects")
+			}
 			return s.printed(path)
 		}
 		if byProject {
@@ -29,8 +32,7 @@ func (a *connection) reportCommand() *cobra.Command {
 	f := cmd.Flags()
 	f.String("period", "", "2026-11, 2026-Q4, 2026, or term: since the start of each license (default: the last whole month)")
 	f.String("format", "", formats)
-	f.BoolVar(&byProject, "by-project", false, "add the use of each project")
-	cmd.MarkFlagsMutuallyExclusive("format", "by-project")
+	f.BoolVar(&byProject, "by-project", false, "add the use of each project; a file has one row per item and project")
 	cmd.AddCommand(a.companyCommand())
 	return cmd
 }
@@ -76,12 +78,21 @@ func showReport(t *table, r *admin.Report) {
 	for _, due := range r.Renewals {
 		t.line("renewal due: %s, %s, last day %s", due.Title, due.Sold, itemwords.LastDay(due.Expiry.Unix()))
 	}
+	if r.LateUntil != "" {
+		t.line("%s", r.LateText())
+	}
 }
 
 // showReportNotes prints what has no column.
 func showReportNotes(t *table, i *admin.ItemReport) {
 	if i.UsedText != "" { // servers up to 0.3.0 send none
 		t.line("%s: %s: %s", i.Item, cmp.Or(i.Description, i.Product), i.UsedText)
+	}
+	if i.Needed > 0 {
+		t.line("%s: up to %d were needed at a time", i.Item, i.Needed)
+	}
+	if i.Revised {
+		t.line("%s: the license was revised after the period began; the quota is the current one", i.Item)
 	}
 	for _, p := range i.Projects {
 		t.line("%s: project %s: %s", i.Item, p.Name, p.UsedText)

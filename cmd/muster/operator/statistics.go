@@ -146,6 +146,13 @@ func (s *session) noteLostRecords(knownFrom string) {
 	}
 }
 
+// noteMore warns if the flag --limit has left rows out.
+func (s *session) noteMore(rows int) {
+	if rows > 0 {
+		s.notices([]string{fmt.Sprintf("the list has %d more; raise --limit to see them", rows)})
+	}
+}
+
 // recordsCommand prints the latest reports, authorizations or denials [STAT-4].
 func (a *connection) recordsCommand() *cobra.Command {
 	cmd := a.command("records PROJECT reports|authorizations|denials", "Show the latest reports, authorizations or denials of a day", cobra.ExactArgs(2), func(s *session, args []string) error {
@@ -169,6 +176,7 @@ func (a *connection) recordsCommand() *cobra.Command {
 func (s *session) records(path string) error {
 	return showAnswer(s, http.MethodGet, path, nil, func(t *table, list *admin.RecordList) {
 		s.noteLostRecords(list.KnownFrom)
+		s.noteMore(list.More)
 		t.row("TIME", "WHAT", "PROJECT", "DEVICE", "ITEM", "COUNT", "MODULE", "CODE")
 		for _, r := range list.Records {
 			code := ""

@@ -26,7 +26,7 @@ func tablesPage(t *testing.T, s *servers) *page {
 		"Statistics have a column for the time, and one for each line of the chart.")
 	s.admin.call(t, "POST", "/api/v1/projects", `{"name": "Lab", "organizationId": "1", "unlicensed": true}`)
 	p.table(slices.Concat(
-		exported(t, s.admin, "admin-api", "report", "refused-devices", "projects/{id}/records/{kind}"),
+		exported(t, s.admin, "admin-api", "report", "device-use", "refused-devices", "projects/{id}/records/{kind}"),
 		exported(t, s.staff, "activation-api", "customers", "entitlements", "usage"),
 	), "route", "columns")
 	return p

@@ -1,0 +1,265 @@
+package usage
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"muster/engine"
+	"muster/engine/catalog"
+	"muster/internal/quota"
+	"muster/internal/words"
+	"muster/license"
+)
+
+// UseByDevice says who used how much, who held seats how long, and who waited [STAT-6].
+type UseByDevice struct {
+	Devices []DeviceUse `json:"devices"` // one row for each device, item, project and period
+	// By item: the uses and refusals that no device accounts for. Their times are not known.
+	Others []OtherUse `json:"others,omitempty"`
+	// The sums of all rows, also beyond the limit, and of the others. Its uses are those that the items were charged.
+	Total UseSums `json:"total"`
+	// Why some use is not counted by device, in words; missing if all of it is [STAT-5].
+	Incomplete string `json:"incomplete,omitempty"`
+	More       int    `json:"more,omitempty"` // the number of rows that the parameter limit leaves out
+}
+
+// UseSums are the numbers that are counted by device.
+type UseSums struct {
+	// Scans, pages or other uses. Rejected ones are left out; those that were set aside and not reported count.
+	Uses          uint64 `json:"uses"`
+	HeldSeconds   uint64 `json:"heldSeconds"`        // how long a floating or server seat was held
+	WaitedSeconds uint64 `json:"waitedSeconds"`      // the time in the queue for a seat
+	Refusals      uint64 `json:"refusals"`           // refused requests; a wait counts as one
+	Disputed      uint64 `json:"disputed,omitempty"` // further uses above the ceiling, which await a decision
+}
+
+// DeviceUse is what a device or named user did with an item through a project.
+type DeviceUse struct {
+	Period  string `json:"period"`          // in UTC, such as 2026-11-24 or 2026-11
+	Device  string `json:"device"`          // the client UUID
+	Label   string `json:"label,omitempty"` // what people call the device or user
+	Item    string `json:"item,omitempty"`  // the item, as LicenseId/ItemId; missing for refusals that name none
+	Project string `json:"project"`         // the project's id; empty if it was deleted
+	UseSums
+}
+
+// OtherUse is the use of an item that is not counted by device.
+type OtherUse struct {
+	Period   string `json:"period"`         // in UTC, such as 2026-11-24 or 2026-11
+	Item     string `json:"item,omitempty"` // the item, as LicenseId/ItemId; missing for refusals that name none
+	Uses     uint64 `json:"uses"`           // scans, pages or other uses
+	Refusals uint64 `json:"refusals"`       // refused requests
+}
+
+func sumsOf(u *engine.DeviceUse) UseSums {
+	return UseSums{u.Uses, u.HeldSeconds, u.WaitedSeconds, u.Refusals, u.Disputed}
+}
+
+func (s *UseSums) add(more UseSums) {
+	s.Uses += more.Uses
+	s.HeldSeconds += more.HeldSeconds
+	s.WaitedSeconds += more.WaitedSeconds
+	s.Refusals += more.Refusals
+	s.Disputed += more.Disputed
+}
+
+type useKey struct {
+	uuid [16]byte
+	engine.Scope
+}
+
+// useSum is a row before it gets its names.
+type useSum struct {
+	useKey
+	UseSums
+}
+
+// UseByDevice reads the use of all devices, the highest first.
+func (r *Reader) UseByDevice(q *DeviceQuery) *UseByDevice {
+	others := r.chargedByItem(q) // first, so that reports which arrive meanwhile don't appear as others
+	rows := r.useSums(q.first, q.last, q.scope, nil)
+	answer := &UseByDevice{Devices: []DeviceUse{}}
+	for _, row := range rows {
+		answer.Total.add(row.UseSums)
+		if int(row.Item) < len(others) { // else it was imported meanwhile
+			o := &others[row.Item]
+			o.Uses, o.Refusals = quota.Above(o.Uses, row.Uses), quota.Above(o.Refusals, row.Refusals)
+		}
+	}
+	for item, o := range others {
+		if o != (UseSums{}) {
+			answer.Total.add(o)
+			answer.Others = append(answer.Others, OtherUse{q.name, r.itemName(uint32(item)), o.Uses, o.Refusals})
+		}
+	}
+	q.sort(rows)
+	if q.Limit > 0 && uint64(len(rows)) > q.Limit {
+		answer.More = len(rows) - int(q.Limit)
+		rows = rows[:q.Limit]
+	}
+	answer.add(r, q.name, rows)
+	answer.Incomplete = r.useGap(q.first, q.last)
+	if answer.Incomplete == "" && answer.Others != nil {
+		answer.Incomplete = "some requests named no device or project, or were imported from a separated node"
+	}
+	return answer
+}
+
+// UseOfDevice reads all months of one device and then its days, the newest first.
+func (r *Reader) UseOfDevice(uuid [16]byte) *UseByDevice {
+	answer := &UseByDevice{Devices: []DeviceUse{}}
+	month, day := engine.MonthPeriod(r.today()), engine.DayPeriod(r.today())
+	for p := month; p >= month-engine.UseMonths; p-- {
+		answer.add(r, periodName(p), r.useSums(p, p, engine.Scope{}, &uuid))
+	}
+	for _, row := range answer.Devices {
+		answer.Total.add(row.UseSums)
+	}
+	for p := day; p >= day-engine.UseDays; p-- {
+		answer.add(r, periodName(p), r.useSums(p, p, engine.Scope{}, &uuid))
+	}
+	answer.Incomplete = r.useGap(month-engine.UseMonths, month)
+	return answer
+}
+
+// useSums adds up the rows of some periods. only chooses a device; nil chooses all.
+func (r *Reader) useSums(first, last engine.UsePeriod, scope engine.Scope, only *[16]byte) (rows []useSum) {
+	places := map[useKey]int{}
+	for p := first; p <= last; p++ {
+		r.visitUse(p, only, func(u *engine.DeviceUse) {
+			if !scope.Includes(u.Project, u.Item) || sumsOf(u) == (UseSums{}) {
+				return
+			}
+			k := useKey{u.UUID, u.Scope}
+			if _, known := places[k]; !known {
+				places[k] = len(rows)
+				rows = append(rows, useSum{useKey: k})
+			}
+			rows[places[k]].add(sumsOf(u))
+		})
+	}
+	r.EndTurn()
+	return rows
+}
+
+// visitUse visits the rows of a period after the reader's turns.
+func (r *Reader) visitUse(p engine.UsePeriod, only *[16]byte, visit func(*engine.DeviceUse)) {
+	var part []engine.DeviceUse
+	pass := func(part []engine.DeviceUse) {
+		r.AfterTurn(func() {
+			for i := range part {
+				visit(&part[i])
+			}
+		})
+	}
+	for next, more := 0, true; more && !r.Failed(); more = next != 0 {
+		r.Do(func(c *engine.Core) { part, next = c.DeviceUses(p, only, next) })
+		pass(part)
+	}
+	r.Do(func(c *engine.Core) { part = c.CurrentWaits(p, only) })
+	pass(part)
+}
+
+// chargedByItem reads the uses and refusals of the items' own counters, by ordinal. 0 has the refusals of no item.
+func (r *Reader) chargedByItem(q *DeviceQuery) []UseSums {
+	r.EndTurn()
+	sums := make([]UseSums, max(1, len(r.cat.Items)))
+	first, last := q.days()
+	read := func(item uint32, m engine.Measure) uint64 {
+		return sum(r.values(engine.Scope{Project: q.scope.Project, Item: item}, m, engine.Day, first, last))
+	}
+	if q.scope.Item == 0 {
+		sums[0].Refusals = read(0, engine.Denials)
+	}
+	for i := range catalog.All(r.cat.Items) {
+		if q.scope.Item != 0 && q.scope.Item != i.Ordinal {
+			continue
+		}
+		ever := r.useEver(i)
+		use := quota.Use{Counted: read(i.Ordinal, engine.Uses)}
+		if ever.NotReported+ever.Rejected > 0 {
+			use.NotReported, use.Rejected = read(i.Ordinal, engine.NotReported), read(i.Ordinal, engine.Rejected)
+		}
+		sums[i.Ordinal] = UseSums{Uses: use.Used(), Refusals: read(i.Ordinal, engine.Denials)}
+		sums[0].Refusals = quota.Above(sums[0].Refusals, sums[i.Ordinal].Refusals)
+	}
+	return sums
+}
+
+func (q *DeviceQuery) sort(rows []useSum) {
+	slices.SortFunc(rows, func(a, b useSum) int {
+		return cmp.Or(cmp.Compare(q.order(b.UseSums), q.order(a.UseSums)),
+			cmp.Compare(b.HeldSeconds, a.HeldSeconds), cmp.Compare(b.Uses, a.Uses),
+			bytes.Compare(a.uuid[:], b.uuid[:]), cmp.Compare(a.Item, b.Item), cmp.Compare(a.Project, b.Project))
+	})
+}
+
+// add lists rows with their names.
+func (u *UseByDevice) add(r *Reader, period string, rows []useSum) {
+	u.Devices = slices.Grow(u.Devices, len(rows))
+	for _, row := range rows {
+		view := DeviceUse{
+			Period: period, Device: license.UUID(row.uuid).String(), Item: r.itemName(row.Item), UseSums: row.UseSums,
+		}
+		if p := r.cat.ProjectAt(row.Project); p != nil {
+			view.Project = p.ID
+		}
+		r.Do(func(c *engine.Core) { view.Label = DeviceLabel(c, row.uuid) })
+		u.Devices = append(u.Devices, view)
+	}
+}
+
+func (r *Reader) itemName(ordinal uint32) string {
+	if item := r.cat.ItemAt(ordinal); item != nil {
+		return item.Name()
+	}
+	return ""
+}
+
+// useGap explains the newest gap in some periods, or is "".
+func (r *Reader) useGap(first, last engine.UsePeriod) (text string) {
+	for p := last; p >= first && text == ""; p-- {
+		r.Do(func(c *engine.Core) { text = useGapText(c, p) })
+	}
+	return text
+}
+
+func useGapText(c *engine.Core, p engine.UsePeriod) string {
+	switch c.UseGapIn(p) {
+	case engine.UseSwitchedOff:
+		return "counting by device is switched off"
+	case engine.UseNotUpgraded:
+		return "use is counted by device once all nodes of the cluster are upgraded"
+	case engine.UseTooManyDevices:
+		return "a server with more than " + words.Number(c.UseRowsMax()) + " devices counts no use by device"
+	case engine.UseExpired:
+		return fmt.Sprintf("use by device is kept for %d days, and by month for %d months", engine.UseDays, engine.UseMonths)
+	case engine.UseBeganLater:
+		return "use by device is not known before " + words.Minute(words.UnixTime(c.UseCountedFrom())) + " UTC"
+	case engine.UsePeriodFull:
+		return fmt.Sprintf("%s has reached the limit of %s rows", periodName(p), words.Number(c.UseRowsMax()))
+	case engine.UseTooManyRefused:
+		return periodName(p) + " has too many refused devices to list them all; served devices are complete"
+	}
+	return ""
+}
+
+// Rows gives the answer as a table. An incomplete one ends with at least one row "others", which has the reason.
+func (u *UseByDevice) Rows(row func(...string)) {
+	number := func(n uint64) string { return strconv.FormatUint(n, 10) }
+	row("period", "device", "label", "item", "project", "uses", "seconds held", "seconds waited", "refusals", "disputed",
+		"note")
+	for _, d := range u.Devices {
+		row(d.Period, d.Device, d.Label, d.Item, d.Project, number(d.Uses), number(d.HeldSeconds),
+			number(d.WaitedSeconds), number(d.Refusals), number(d.Disputed), "")
+	}
+	for _, o := range u.Others {
+		row(o.Period, "others", "", o.Item, "", number(o.Uses), NotKnown, NotKnown, number(o.Refusals), NotKnown, u.Incomplete)
+	}
+	if u.Others == nil && u.Incomplete != "" {
+		row("", "others", "", "", "", "", NotKnown, NotKnown, "", NotKnown, u.Incomplete)
+	}
+}

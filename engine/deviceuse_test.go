@@ -1,0 +1,69 @@
+package engine
+
+import (
+	"testing"
+	"time"
+
+	"muster/engine/table"
+	"muster/license"
+)
+
+// A steady fleet reuses the pages of expired periods.
+func TestUseByDeviceStaysWithinItsMemory(t *testing.T) { // [STAT-6]
+	const devices, bytesPerDevice = 10_000, 4500
+	b := newBed(t)
+	for step := range 14 + 40 {
+		b.now = b.now.AddDate(0, 0, 1)
+		if step < 14 {
+			b.now = b.now.AddDate(0, 0, 30)
+		}
+		b.batch(func() {
+			for n := range devices {
+				b.core.countUse(useKey{[16]byte{1, byte(n >> 8), byte(n)}, 1, 1}, b.core.day(), useReported, 1)
+			}
+		})
+		b.journal = nil
+	}
+	bytes := b.core.useTable.Pages() * table.PageBytes
+	for _, p := range b.core.uses.periods {
+		bytes += 4 * (cap(p.cells) + cap(p.pages))
+	}
+	t.Logf("%d devices take %.1f MB in %d periods", devices, float64(bytes)/1e6, len(b.core.uses.periods))
+	if periods := UseDays + 1 + UseMonths + 1; len(b.core.uses.periods) != periods || bytes > devices*bytesPerDevice {
+		t.Errorf("want %d periods, and at most %d bytes per device", periods, bytesPerDevice)
+	}
+}
+
+// A restart keeps the refused devices, and knows which seats are those of one device.
+func TestDemandAfterARestart(t *testing.T) { // [STAT-7]
+	b := newBed(t)
+	seats := []string{"ChargeWay", "device-yearly", "Quota", "2", "Tolerance", "0"}
+	p := b.imported("1", append(seats, "Expiry", "2026-11-22"), append(seats, "Start", "2026-11-24"))
+	moved := b.device(p)
+	moved.mustCheckIn()
+	b.tick(24 * time.Hour)
+	moved.mustCheckIn()
+	for range 3 { // the last one is refused
+		b.device(p).checkIn(want("DBR"))
+	}
+	b.recover()
+	b.device(p).checkIn(want("DBR"))
+	if got := b.core.notedPart(1, Day) + b.core.notedPart(2, Day); got != 5 {
+		t.Errorf("the demand is %d, want the 5 devices", got)
+	}
+}
+
+func TestCountingWaitsForAllNodes(t *testing.T) { // [HA-7]
+	b := newBed(t)
+	p := b.imported("1", []string{"ChargeWay", "server", "Quota", "1"})
+	for _, release := range []license.Release{license.Release6, license.Release7} {
+		b.core.Agree(release, 0)
+		for range 2 {
+			b.device(p).checkIn(want("DBR"))
+		}
+		rows := b.core.useTable.Rows() + b.core.refusalTable.Rows() + b.core.shortageTable.Rows()
+		if counts := release == CountingSince; (rows > 0) != counts || (b.core.Needs() == CountingSince) != counts {
+			t.Errorf("with nodes of %s: %d rows, and the state needs %s", release, rows, b.core.Needs())
+		}
+	}
+}
