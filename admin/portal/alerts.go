@@ -145,7 +145,7 @@ func thresholdFields(t *alerts.Thresholds) []thresholdField {
 		{"dailySeats", "dailySeats", "Floating seats and devices by day, % of the quota", listed(t.DailySeats)},
 		{"uses", "uses", "Scans and pages, % of the quota", listed(t.Uses)},
 		{"overuse", "overuse", "Concurrent use, % of the overuse budget", listed(t.Overuse)},
-		{"failures", "failures", "Failed authorizations of a project, % in 24 hours", listed(t.Failures)},
+		{"failures", "failures", "Refused devices of a project, % in 24 hours", listed(t.Failures)},
 		{"expiryDays", "expiryDays", "Expiry, days before; 0 when grace begins", listed(t.ExpiryDays)},
 		{"runsOutDays", "runsOutDays", "Quota that runs out before the item expires, days before", listed(t.RunsOutDays)},
 	}

@@ -8,6 +8,7 @@ import (
 
 	"muster/admin"
 	"muster/internal/web/pages"
+	"muster/internal/words"
 )
 
 // dayPage is one day of a project, an item or all of them [STAT-1].
@@ -21,7 +22,7 @@ type dayPage struct {
 	Hours          []hourRow
 	Columns        []string
 	Concurrency    *pages.Chart
-	Devices        []dayDevice
+	Devices        useTable
 	Reports        []admin.Record
 	Authorizations []admin.Record
 	Denials        []admin.Record
@@ -37,21 +38,13 @@ type hourRow struct {
 	Known  bool
 }
 
-// dayDevice is what the latest reports say of a device.
-type dayDevice struct {
-	UUID    string
-	Label   string
-	Count   uint64
-	Reports int
-	Last    time.Time
-}
-
 // dayExport is where records of a project are had as a table, by days of UTC.
 type dayExport struct{ Project, Kind, Day, Query string }
 
 const (
 	dayProjects = 20  // of which single records are read
 	dayRecords  = 100 // that are shown of each kind
+	dayDevices  = 25
 )
 
 func showDay(x *pageRequest) error {
@@ -72,7 +65,21 @@ func showDay(x *pageRequest) error {
 	if err := data.records(x); err != nil {
 		return err
 	}
+	data.Devices, err = x.useTable("statistics/day", data.dayOfUTC(), dayDevices,
+		"period", data.Day, "project", data.Asked.Project, "item", data.Asked.Item)
+	if err != nil {
+		return err
+	}
 	return x.Show("day", "Statistics of "+data.Day, &data)
+}
+
+// dayOfUTC describes the day by which the use of devices is counted.
+func (d *dayPage) dayOfUTC() string {
+	start := time.Date(d.From.Year(), d.From.Month(), d.From.Day(), 0, 0, 0, 0, time.UTC)
+	if start.Equal(d.From) {
+		return words.Day(start) + ", UTC"
+	}
+	return words.Day(start) + ", UTC: from " + words.Minute(start.In(d.From.Location())) + " in " + d.Zone
 }
 
 // hours reads what was counted by the hour.
@@ -127,7 +134,6 @@ func (d *dayPage) records(x *pageRequest) error {
 	slices.SortFunc(d.Exports, func(a, b dayExport) int {
 		return cmp.Or(cmp.Compare(a.Project, b.Project), -cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Day, b.Day))
 	})
-	d.Devices = devicesOf(d.Reports)
 	for _, list := range []*[]admin.Record{&d.Reports, &d.Authorizations, &d.Denials} {
 		slices.SortStableFunc(*list, func(a, b admin.Record) int { return b.Time.Compare(a.Time) })
 		*list = (*list)[:min(len(*list), dayRecords)]
@@ -143,8 +149,8 @@ func (d *dayPage) keptUnder() []string {
 // readRecords reads the records of a project on this day.
 func (d *dayPage) readRecords(x *pageRequest, project, kind, day string, list *[]admin.Record) error {
 	limit := "100"
-	if kind == "reports" || len(d.keptUnder()) > 1 {
-		limit = "2000" // devices are added up from them, or a part falls away
+	if len(d.keptUnder()) > 1 {
+		limit = "2000" // a part belongs to another day
 	}
 	path := pages.At("projects", project, "records", kind)
 	query := pages.Query("day", day, "item", d.Asked.Item, "limit", limit)
@@ -176,27 +182,6 @@ func (d *dayPage) projects(x *pageRequest) (ids []string, err error) {
 		ids = append(ids, p.ID)
 	}
 	return ids, err
-}
-
-// devicesOf adds reports up by device, the most used first.
-func devicesOf(reports []admin.Record) (list []dayDevice) {
-	places := map[string]int{}
-	for _, r := range reports {
-		i, known := places[r.Device]
-		if !known {
-			i = len(list)
-			places[r.Device] = i
-			list = append(list, dayDevice{UUID: r.Device, Label: r.Label})
-		}
-		d := &list[i]
-		d.Count += uint64(r.Count)
-		d.Reports++
-		if r.Time.After(d.Last) {
-			d.Last = r.Time
-		}
-	}
-	slices.SortStableFunc(list, func(a, b dayDevice) int { return -cmp.Compare(a.Count, b.Count) })
-	return list[:min(len(list), dayRecords)]
 }
 
 // recordTable is a table of single records; Kinds: of several kinds, of one device.

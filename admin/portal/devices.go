@@ -133,7 +133,7 @@ func showDevices(x *pageRequest) error {
 		if data.Refused, err = data.refused(x); err != nil {
 			return err
 		}
-		data.Cut = len(data.Refused.Devices) == refusedMax
+		data.Cut = data.Refused.More > 0
 		return x.Show("devices", "Devices", &data)
 	}
 	filter := []string{"search", data.Search, "project", data.Project, "item", data.Item, "state", data.State, "sort", data.Sort}
@@ -208,6 +208,7 @@ func deviceRowOf(d admin.Device) deviceRow {
 
 // devicePage is one device.
 type devicePage struct {
+	Use       ownUse
 	Row       deviceRow
 	Clone     bool
 	Charged   bool // it has reports that can be rejected
@@ -219,27 +220,22 @@ type devicePage struct {
 
 // refusal is why a device is not served now, and what helps.
 type refusal struct {
-	admin.Record
-	Since time.Time
-	Help  *pages.Finding // a page where the cause can be mended; nil: this one
+	admin.RefusedDevice
+	Help *pages.Finding // a page where the cause can be mended; nil: this one
 }
 
-// refusalIn is the refusal that a device had last, nil if it was authorized since.
-func refusalIn(history []admin.Record) (r *refusal) {
-	for i, rec := range history { // newest first
-		switch {
-		case rec.Kind == "authorization" && (r == nil || !rec.Time.Before(r.Time)):
-			return nil
-		case rec.Kind == "authorization", rec.Kind == "denial" && r != nil && rec.Code != r.Code:
-			return r
-		case rec.Kind == "denial" && r == nil:
-			r = &refusal{Record: rec, Help: helpFor(&history[i])}
-		}
-		if rec.Kind == "denial" {
-			r.Since = rec.Time
+// refusalOf is a device's latest refusal, nil if it was served since.
+func (x *pageRequest) refusalOf(uuid string) (*refusal, error) {
+	var list admin.RefusedDevices
+	if err := x.api.Get("refused-devices"+pages.Query("search", uuid), &list); err != nil {
+		return nil, err
+	}
+	for _, d := range list.Devices {
+		if strings.EqualFold(d.Device, uuid) { // the search also finds labels
+			return &refusal{d, helpFor(&d.Record)}, nil
 		}
 	}
-	return r
+	return nil, nil
 }
 
 // helpFor is where an operator mends what a device is refused for.
@@ -290,8 +286,14 @@ func showDevice(x *pageRequest) error {
 	if err != nil {
 		return err
 	}
-	data.Charged = slices.ContainsFunc(history.Records, func(r admin.Record) bool { return charged(&r, items) })
-	data.Refused = refusalIn(history.Records)
+	if data.Use, err = x.ownUse(d.UUID.String()); err != nil {
+		return err
+	}
+	data.Charged = data.Use.charged(items) ||
+		slices.ContainsFunc(history.Records, func(r admin.Record) bool { return charged(&r, items) })
+	if data.Refused, err = x.refusalOf(d.UUID.String()); err != nil {
+		return err
+	}
 	return x.Show("device", "Device "+cmp.Or(d.Name(), d.UUID.String()), &data)
 }
 
@@ -299,6 +301,7 @@ func showDevice(x *pageRequest) error {
 type refusedPage struct {
 	UUID      string
 	Label     string // that it has sent
+	Use       ownUse
 	History   []admin.Record
 	Refused   *refusal
 	KnownFrom string // see [admin.RecordList]
@@ -306,14 +309,20 @@ type refusedPage struct {
 
 // showRefused shows what a device asked for that was refused each time: the server keeps
 // nothing else of it.
-func (x *pageRequest) showRefused(path string) error {
+func (x *pageRequest) showRefused(path string) (err error) {
 	var history admin.RecordList
 	if err := x.api.Get(path+"/history"+pages.Query("project", x.R.URL.Query().Get("project")), &history); err != nil {
 		return err
 	}
-	uuid := x.R.PathValue("uuid")
-	return x.Show("refused", "Device "+cmp.Or(history.Label, uuid),
-		&refusedPage{uuid, history.Label, history.Records, refusalIn(history.Records), history.KnownFrom})
+	data := refusedPage{UUID: x.R.PathValue("uuid"), Label: history.Label, KnownFrom: history.KnownFrom}
+	data.History = history.Records
+	if data.Use, err = x.ownUse(data.UUID); err != nil {
+		return err
+	}
+	if data.Refused, err = x.refusalOf(data.UUID); err != nil {
+		return err
+	}
+	return x.Show("refused", "Device "+cmp.Or(data.Label, data.UUID), &data)
 }
 
 // changeDevice makes a change that needs no more than the device.
@@ -426,11 +435,11 @@ func showDeviceTabs(x *pageRequest) error {
 	if err != nil {
 		return err
 	}
-	tabs := search.Tabs()
-	for i, n := range []uint64{counts.Devices, counts.Held, uint64(len(refused.Devices)), counts.Blocked, counts.Clones, counts.Offline} {
+	tabs, allRefused := search.Tabs(), uint64(len(refused.Devices)+refused.More)
+	for i, n := range []uint64{counts.Devices, counts.Held, allRefused, counts.Blocked, counts.Clones, counts.Offline} {
 		tabs[i].Count = words.Number(n)
 	}
-	if len(refused.Devices) == refusedMax || refused.KnownFrom != "" {
+	if refused.KnownFrom != "" {
 		tabs[2].Count += "+"
 	}
 	return x.Show("device-tabs", "Devices by state", tabs)

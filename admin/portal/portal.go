@@ -18,6 +18,7 @@ import (
 	"muster/internal/web"
 	"muster/internal/web/help"
 	"muster/internal/web/pages"
+	"muster/internal/words"
 )
 
 // Config is what a portal is made of; all fields but Demo are required.
@@ -66,7 +67,7 @@ func siteOf(c Config, handbook *help.Help) pages.SiteConfig {
 		Functions: template.FuncMap{
 			"itemPath": itemPath, "gigabytes": gigabytes, "helpOn": remembered(handbook.Link),
 			"firstDay": firstDay, "lastDay": lastDay, "lasts": lasts, "offerLasts": offerLasts, "dates": itemwords.Dates,
-			"reportTone": reportTone, "recordsOf": recordsOf,
+			"reportTone": reportTone, "recordsOf": recordsOf, "hours": words.Hours,
 			"itemChoices": itemChoices, "projectChoices": projectChoices, "wordChoices": wordChoices,
 			"firstIDs":       firstOf[string],
 			"unknownMachine": func() string { return itemwords.UnknownMachine },

@@ -30,6 +30,9 @@ type rejectPage struct {
 	Chosen    bool           // single ones of them
 	Problem   string
 	KnownFrom string // see [admin.RecordList]
+
+	First, Newest time.Time // the first and the last second in which the reports arrived
+	Result        admin.RejectedUse
 }
 
 // reportsShown is how many reports a page lists, and so how many can be chosen at once.
@@ -44,19 +47,14 @@ func (p *rejectPage) Shown() []admin.Record {
 	return slices.SortedStableFunc(slices.Values(p.Reports), largest)[:reportsShown]
 }
 
-// Uses is the sum of the reports.
-func (p *rejectPage) Uses() (uses uint64) {
+// Unlisted are the uses that will be rejected although their records are gone.
+func (p *rejectPage) Unlisted() uint64 {
+	uses := p.Result.Uses()
 	for _, r := range p.Reports {
-		uses += uint64(r.Count)
+		uses -= min(uses, uint64(r.Count))
 	}
 	return uses
 }
-
-// Oldest is when the first of the reports came.
-func (p *rejectPage) Oldest() time.Time { return p.Reports[len(p.Reports)-1].Time }
-
-// Newest is when the last of them came.
-func (p *rejectPage) Newest() time.Time { return p.Reports[0].Time }
 
 // Key names a report in a form.
 func (*rejectPage) Key(r admin.Record) string {
@@ -80,15 +78,20 @@ func (x *pageRequest) reports() (*rejectPage, error) {
 	if err != nil {
 		return p, err
 	}
-	from, to := time.Time{}, x.Now()
+	to := x.Now().UTC().Truncate(24 * time.Hour)
+	from := to.AddDate(0, 0, 1-admin.HistoryDays)
 	if err := cmp.Or(readDay(p.From, "from", &from), readDay(p.To, "to", &to)); err != nil {
 		return p, err
 	}
 	if from.Format(time.DateOnly) < history.KnownFrom {
 		p.KnownFrom = history.KnownFrom
 	}
+	p.First, p.Newest = from, words.UnixTime(min(to.AddDate(0, 0, 1).Unix()-1, x.Now().Unix()))
+	if asked, err := time.Parse(time.RFC3339, x.R.PostFormValue("newest")); err == nil {
+		p.Newest = asked // later reports were not in the question's sum
+	}
 	p.Reports = slices.DeleteFunc(history.Records, func(r admin.Record) bool {
-		return !charged(&r, items) || r.Time.Before(from) || !r.Time.Before(to.AddDate(0, 0, 1))
+		return !charged(&r, items) || r.Time.Before(from) || r.Time.After(p.Newest)
 	})
 	return p, nil
 }
@@ -103,64 +106,68 @@ func showReports(x *pageRequest) error {
 	return x.Show("reports", "Reject reports", data)
 }
 
-// choose leaves the reports that a form names: single ones, or all up to the newest that the question has counted.
-func (p *rejectPage) choose(keys []string, all bool, newest string) error {
+// choose leaves the reports that a form names.
+func (p *rejectPage) choose(keys []string) {
 	left := map[string]int{}
 	for _, key := range keys {
 		left[key]++
 	}
-	last, notAsked := time.Parse(time.RFC3339, newest)
-	p.Chosen = !all
+	p.Chosen = true
 	p.Reports = slices.DeleteFunc(p.Reports, func(r admin.Record) bool {
-		if all {
-			return notAsked == nil && r.Time.After(last)
-		}
 		left[p.Key(r)]--
 		return left[p.Key(r)] < 0
 	})
-	if len(p.Reports) == 0 {
-		return pages.Problem(http.StatusUnprocessableEntity, "invalid", "", "Choose the reports that you want to reject.")
-	}
-	return nil
 }
 
 // rejectUse first asks with the sum of the chosen reports, and then rejects them.
 func rejectUse(x *pageRequest) error {
 	return x.submit("reject-use", showReports, func() error {
-		form := x.R.PostForm
 		if !x.Admin {
 			return pages.Problem(http.StatusForbidden, "forbidden", "", "Only an admin can reject reports.")
 		}
-		data, err := x.reports()
-		if err == nil {
-			err = data.choose(form["report"], form.Get("all") == "yes", form.Get("newest"))
-		}
+		data, err := x.chosenUse()
 		if err != nil {
 			return err
 		}
-		if !form.Has("newest") {
+		if !x.R.PostForm.Has("newest") {
 			return x.Show("reject", "Reject reports", data)
 		}
-		return x.reject(data, strings.TrimSpace(form.Get("reason")))
+		if err := x.reject(data, admin.UseToReject{Reason: strings.TrimSpace(x.R.PostForm.Get("reason"))}); err != nil {
+			return err
+		}
+		return x.Done(pages.At("devices", data.UUID), words.Plural(data.Result.Uses(),
+			"scan or page is rejected. It draws", "scans or pages are rejected. They draw")+" no quota any more.")
 	})
 }
 
-func (x *pageRequest) reject(p *rejectPage, reason string) error {
-	in := admin.UseToReject{From: p.Oldest(), To: p.Newest().Add(time.Second), Reason: reason}
+// chosenUse finds out what the form would reject.
+func (x *pageRequest) chosenUse() (*rejectPage, error) {
+	p, err := x.reports()
+	if err != nil {
+		return nil, err
+	}
+	if x.R.PostForm.Get("all") != "yes" {
+		p.choose(x.R.PostForm["report"])
+	}
+	if p.Chosen && len(p.Reports) == 0 {
+		return nil, pages.Problem(http.StatusUnprocessableEntity, "invalid", "", "Choose the reports that you want to reject.")
+	}
+	if err := x.reject(p, admin.UseToReject{DryRun: true}); err != nil {
+		return nil, err
+	}
+	if p.Result.Uses() == 0 {
+		return nil, pages.Problem(http.StatusUnprocessableEntity, "invalid", "",
+			"These days have no use that can be rejected. Choose other days.")
+	}
+	return p, nil
+}
+
+func (x *pageRequest) reject(p *rejectPage, in admin.UseToReject) error {
+	in.From, in.To = p.First, p.Newest.Add(time.Second)
 	for i := 0; p.Chosen && i < len(p.Reports); i++ {
 		in.Reports = append(in.Reports, p.Reports[i].Choice())
 	}
-	path := pages.At("devices", p.UUID)
-	var rejected admin.RejectedUse
-	if err := x.api.Change(http.MethodPost, path+"/reject-use", in, &rejected); err != nil {
-		return err
-	}
-	uses := uint64(0)
-	for _, i := range rejected.Items {
-		uses += i.Uses
-	}
-	return x.Done(path, words.Plural(uses, "scan or page is rejected. It draws", "scans or pages are rejected. They draw")+
-		" no quota any more.")
+	return x.api.Change(http.MethodPost, pages.At("devices", p.UUID, "reject-use"), in, &p.Result)
 }
 
 // readDay reads a day that somebody typed; none is the zero time.

@@ -17,6 +17,7 @@ func (p *Portal) reportRoutes() []route {
 	return []route{
 		{pattern: "GET /report", handle: showReport},
 		{pattern: "POST /report/company", handle: setCompany},
+		{pattern: "POST /report/device-use", handle: switchDeviceUse},
 	}
 }
 
@@ -28,6 +29,8 @@ type reportPage struct {
 	Due       cut[renewalRow]
 	Charts    []itemChart
 	ByProject cut[projectUseRow]
+	ByDevice  useTable // on the first page
+	Counting  admin.DeviceUseSetting
 }
 
 type reportPeriod struct{ Value, Text string }
@@ -49,8 +52,9 @@ type projectUseRow struct {
 }
 
 const (
-	reportRows   = 200 // items on a page of the report, and rows of its other tables
-	reportCharts = 4
+	reportRows    = 200 // items on a page of the report, and rows of its other tables
+	reportCharts  = 4
+	reportDevices = 20
 )
 
 func showReport(x *pageRequest) error {
@@ -67,6 +71,9 @@ func showReport(x *pageRequest) error {
 	if err := data.draw(x); err != nil {
 		return err
 	}
+	if err := data.readDevices(x); err != nil {
+		return err
+	}
 	x.Place = "report"
 	return x.Show("report", "Report, "+data.Title, &data)
 }
@@ -76,6 +83,14 @@ func (d *reportPage) read(x *pageRequest, period string) error {
 	query := pages.Query("period", period, "byProject", "true", "after", x.R.URL.Query().Get("after"),
 		"limit", fmt.Sprint(reportRows))
 	return x.api.Get("report"+query, &d.Report)
+}
+
+func (d *reportPage) readDevices(x *pageRequest) (err error) {
+	if err := x.api.Get("server/device-use", &d.Counting); err != nil || d.Later {
+		return err
+	}
+	d.ByDevice, err = x.useTable("report", d.Title, reportDevices, "period", d.Period)
+	return err
 }
 
 func (d *reportPage) hasUse() bool {
@@ -161,7 +176,7 @@ func (d *reportPage) chartOf(x *pageRequest, i *admin.ItemReport) (itemChart, er
 		return c, err
 	}
 	c.Chart = x.chartOf(&s)
-	if c.Chart != nil && !way.Metered() {
+	if c.Chart != nil && !way.Metered() && !i.Revised {
 		c.Chart.Quota = i.Quota
 	}
 	return c, nil

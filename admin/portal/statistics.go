@@ -276,7 +276,11 @@ func (d *statisticsPage) tiles(x *pageRequest, s *admin.Statistics) error {
 		add("All time", words.Number(ever.Authorizations), "")
 	case "denials":
 		add("In this period", total, "")
-		add("All time", words.Number(allOf(ever.Denials)), "")
+		if ever.DenialsFrom.IsZero() {
+			add("All time", words.Number(allOf(ever.Denials)), "")
+		} else {
+			add("Since "+words.Day(ever.DenialsFrom), words.Number(allOf(ever.Denials)), "not counted by item before")
+		}
 	}
 	return nil
 }

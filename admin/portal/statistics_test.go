@@ -94,7 +94,7 @@ func TestDaysOfAZone(t *testing.T) {
 	}
 	g.has(`day=2026-11-24`)
 	v.page("/statistics/day?day=2026-11-24").has("hours of Europe/Berlin", "00:00", deviceName(1), "(23 Nov 2026 UTC)")
-	v.page("/statistics/day?day=2026-11-23").has("No usage on this day", "No report arrived on this day")
+	v.page("/statistics/day?day=2026-11-23").has("No usage on this day", "23 Nov 2026, UTC: from 23 Nov 2026, 01:00")
 	v.page("/statistics?measure=devices&project=" + project).has("days of UTC")
 
 	// Who sets none has that of the server.
@@ -118,7 +118,7 @@ func TestDay(t *testing.T) { // [STAT-1] [STAT-4]
 		t.Error("the reports of a device are not added up")
 	}
 	g.lacks("2026-11-24</a>")
-	v.page("/statistics/day?day=2026-11-20").has("No report arrived on this day", "2026-11-21")
+	v.page("/statistics/day?day=2026-11-20").has("No device reported use", "2026-11-21")
 	g = v.page("/statistics/day?item=1001/scan")
 	g.has(deviceName(1))
 	g.lacks(deviceName(4))
