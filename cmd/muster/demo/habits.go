@@ -106,16 +106,21 @@ func (p *planner) act(ctx context.Context, d *device, now time.Time, last bool) 
 			return err
 		}
 	} else if !last && rand.IntN(100) < 70 {
-		err := d.checkIn(ctx)
-		if err == nil {
-			p.since = now
-		}
-		return unlessFull(err)
+		return unlessFull(p.beginSession(ctx, d, now))
 	}
 	if last && p.borrows {
 		return d.note(d.client.Borrow(ctx, d.use, now.AddDate(0, 0, loanDays)))
 	}
 	return nil
+}
+
+// beginSession takes a seat. A loan holds it for the session, in place of 60 renewals.
+func (p *planner) beginSession(ctx context.Context, d *device, now time.Time) error {
+	if err := d.checkIn(ctx); err != nil { // this also gives the client the server's time
+		return err
+	}
+	p.since = now
+	return d.note(d.client.Borrow(ctx, d.use, now.Add(sessionTime)))
 }
 
 // endSession reports the slots in which the seat was in use.
