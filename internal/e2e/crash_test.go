@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"muster/admin"
 	"muster/bench"
 	"muster/internal/testing/proof"
 )
@@ -146,6 +147,23 @@ func mustAgree(ctx context.Context, t *testing.T, fleet *bench.Fleet, c *bench.C
 	if counted != told || seats != crashDevices {
 		t.Fatalf("cycle %d: %d scans counted, %d were acknowledged; %d seats held, want %d", cycle, counted, told, seats, crashDevices)
 	}
+	mustAgreeByDevice(t, c.Servers[max(leader, 0)], counted)
+}
+
+// mustAgreeByDevice compares the sum over devices with what is billed. [STAT-6]
+func mustAgreeByDevice(t *testing.T, server *bench.Server, billed uint64) {
+	t.Helper()
+	var use admin.UseByDevice
+	if err := server.Admin().Call(t.Context(), "GET", "/api/v1/device-use?period=term", nil, &use); err != nil {
+		t.Fatal(err)
+	}
+	listed := uint64(0)
+	for _, d := range use.Devices {
+		listed += d.Uses
+	}
+	if listed != billed {
+		t.Errorf("the devices have %d uses, and %d are billed", listed, billed)
+	}
 }
 
 func crashLoad() bench.Load {
@@ -184,6 +202,7 @@ func crashLoop(t *testing.T, o bench.ServerOptions, cycles int, crash func(*benc
 		if open := uint64(fleet.Outstanding()); counted < told || counted > told+open {
 			t.Fatalf("cycle %d: %d scans counted, %d were acknowledged and %d requests are open", cycle, counted, told, open)
 		}
+		mustAgreeByDevice(t, server, counted)
 		if seats != crashDevices {
 			t.Errorf("cycle %d: %d seats held, want %d", cycle, seats, crashDevices)
 		}
