@@ -78,6 +78,10 @@ func (s size) measure(ctx context.Context, out io.Writer, daysMax int) error {
 	if err != nil {
 		return err
 	}
+	// Use by device has a limit and a measurement of its own.
+	if err := b.do(func(c *engine.Core) error { return c.CountUseByDevice(false) }); err != nil {
+		return err
+	}
 	devices, err := b.addSites(s.sites)
 	if err != nil {
 		return err

@@ -1,10 +1,11 @@
 // Package width measures what many customers cost a server [SOLD-5]. A customer has a license with one item, a
-// project, and devices. [Run.Measure] takes four steps for each number of customers:
+// project, and devices. [Run.Measure] takes five steps for each number of customers:
 //
 //  1. A new "muster serve" gets the customers through the API and the Go SDK. This gives its memory.
 //  2. A server in this process lives through some months on a simulated clock. This gives the steps of the decider.
 //  3. "muster serve" starts on the data of that server, and answers an operator.
-//  4. A bare core decides reports, while all projects share one item.
+//  4. Steps 2 and 3 are repeated for one customer with that number of devices. This gives the cost of use by device.
+//  5. A bare core decides reports, while all projects share one item.
 //
 // [Sizes] measures the memory of devices, projects and years.
 package width
@@ -51,8 +52,10 @@ var (
 	step       = topic{"longest step in the decider", "ms", 5}
 	batch      = topic{"a batch, with all projects on one item", "µs", 6}
 	other      = topic{"slowest other call", "ms", 0}
+	siteMemory = topic{"use by device, of so many devices: memory", "MB", 100}
+	sitePage   = topic{"use by device, of so many devices: slowest page", "ms", 300}
 
-	topics = []topic{memory, agedMemory, report, alertCheck, firstCheck, page, step, batch, other}
+	topics = []topic{memory, agedMemory, report, alertCheck, firstCheck, page, step, batch, other, siteMemory, sitePage}
 )
 
 // growthMax is the goal for the cost of a customer, as a multiple of that cost on the next smaller server.
@@ -69,7 +72,8 @@ type row struct {
 func (r *Run) Measure(ctx context.Context) error {
 	for column, customers := range r.Customers {
 		r.column = column
-		for _, part := range []func(context.Context, bench.ServerOptions, int) error{r.firstDay, r.withHistory} {
+		parts := []func(context.Context, bench.ServerOptions, int) error{r.firstDay, r.withHistory, r.oneSite}
+		for _, part := range parts {
 			if err := r.inFolder(func(o bench.ServerOptions) error { return part(ctx, o, customers) }); err != nil {
 				return fmt.Errorf("%d customers: %w", customers, err)
 			}

@@ -14,7 +14,7 @@ func TestWidth(t *testing.T) { // [SOLD-5]
 	if code != exitOK {
 		t.Fatalf("code %d, %s%s", code, out, errs)
 	}
-	topics := []string{"report of a month", "alert check", "slowest page of the portal"}
+	topics := []string{"report of a month", "alert check", "slowest page of the portal", "use by device, .*: slowest page"}
 	if runtime.GOOS == "linux" {
 		topics = append(topics, "memory", "longest step in the decider", "a batch, with all projects on one item")
 	}
