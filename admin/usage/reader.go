@@ -30,6 +30,7 @@ type Reader struct {
 
 	decide   func(func(*engine.Core) error) error
 	core     *engine.Core  // nil between turns
+	direct   bool          // the turn runs on the decider's goroutine, see eachItem
 	began    time.Time     // of the turn
 	returned chan struct{} // the reader has given the core back
 	ended    chan error    // the result of the turn
@@ -88,7 +89,7 @@ func (r *Reader) AfterTurn(compute func()) {
 }
 
 func (r *Reader) endLongTurn() {
-	if r.core != nil && time.Since(r.began) >= turnTime {
+	if r.core != nil && !r.direct && time.Since(r.began) >= turnTime {
 		r.EndTurn()
 	}
 }
@@ -102,6 +103,50 @@ func (r *Reader) EndTurn() {
 		}
 	}
 	r.pending = nil
+}
+
+// eachItem reads many items. Small ones are read on the decider's own goroutine: during a garbage collection, lending
+// the core to another goroutine can take milliseconds. read must not call EndTurn.
+func (r *Reader) eachItem(items []*catalog.Item, read func(*catalog.Item)) {
+	for len(items) > 0 && r.err == nil {
+		if !r.isSmall(items[0]) {
+			read(items[0])
+			items = items[1:]
+			continue
+		}
+		r.directTurn(func() {
+			for more := true; more; more = len(items) > 0 && r.isSmall(items[0]) && time.Since(r.began) < turnTime {
+				read(items[0])
+				items = items[1:]
+			}
+		})
+	}
+}
+
+// isSmall says whether all of an item's history can be read within one turn.
+func (r *Reader) isSmall(i *catalog.Item) bool {
+	const seriesMax, neighborsMax = 16, 8
+	projects := r.cat.ItemProjects(i)
+	return len(projects) > 0 && len(projects)*(1+len(i.Modules)) <= seriesMax &&
+		len(r.cat.ProjectAt(projects[0]).Items) <= neighborsMax
+}
+
+// directTurn runs a whole turn in the decider. A panic goes to the reader's goroutine, so that the server keeps running.
+func (r *Reader) directTurn(read func()) {
+	r.EndTurn()
+	if r.err != nil {
+		return
+	}
+	var panicked any
+	r.err = r.decide(func(c *engine.Core) error {
+		defer func() { r.core, r.direct, panicked = nil, false, recover() }()
+		r.core, r.direct, r.began = c, true, time.Now()
+		read()
+		return nil
+	})
+	if panicked != nil {
+		panic(panicked)
+	}
 }
 
 func (r *Reader) borrow() {

@@ -2,6 +2,7 @@ package usage
 
 import (
 	"errors"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -56,6 +57,26 @@ func TestReaderEndsTurnAtPanic(t *testing.T) {
 		_ = b.Do(t.Context(), func(*engine.Core) error { return nil }) // it would wait forever for a turn that goes on
 	}()
 	_ = Read(t.Context(), b, b.Catalog(), b.Time.Unix(), func(*Reader) { panic("a bug") })
+}
+
+func TestSmallItemsShareTurns(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newServer(t)
+		before, computed := b.Runs, 0
+		err := Read(t.Context(), b, b.Catalog(), b.Time.Unix(), func(r *Reader) {
+			r.eachItem(slices.Repeat(r.cat.Items[1:], 50), func(*catalog.Item) {
+				r.Do(func(*engine.Core) { time.Sleep(turnTime / 10) })
+				r.AfterTurn(func() {
+					if r.core == nil {
+						computed++
+					}
+				})
+			})
+		})
+		if turns := b.Runs - before - 1; err != nil || turns != 10 || computed != 100 {
+			t.Errorf("got %d turns, %d computations outside, %v; want 10 and 100", turns, computed, err)
+		}
+	})
 }
 
 func TestOutlookIsKept(t *testing.T) {

@@ -149,11 +149,10 @@ func (r *Reader) Report(p Period, items []*catalog.Item, byProject bool) *Report
 	if late := p.to.Unix() + engine.LateSeconds; r.now < late {
 		report.LateUntil = dayText(engine.Day.At(late - 1))
 	}
-	for item := range catalog.All(items) {
-		if item.Product != "" && item.Start < p.to.Unix() {
-			rows.read(r, item)
-		}
-	}
+	items = slices.DeleteFunc(slices.Clone(items), func(i *catalog.Item) bool {
+		return i == nil || i.Product == "" || i.Start >= p.to.Unix()
+	})
+	r.eachItem(items, func(i *catalog.Item) { rows.read(r, i) })
 	r.advise(report, p)
 	return report
 }
