@@ -213,6 +213,15 @@ func TestUseBeyondTheLimits(t *testing.T) { // [STAT-6]
 	}
 }
 
+func TestRefusalWithoutADeviceLeavesUseComplete(t *testing.T) { // [STAT-5]
+	b := newBed(t)
+	b.scanner(b.purchase("S", "", nil), 1).use(1)
+	b.deny(1)
+	if got := answerOf[UseByDevice](b, "device-use"); got.Incomplete != "" || len(got.Others) != 1 || got.Total.Refusals != 1 {
+		t.Errorf("got %+v, want it complete, with one refusal of others", got)
+	}
+}
+
 func TestUseByDeviceExpires(t *testing.T) { // [STAT-6]
 	b := newBed(t)
 	a := b.scanner(b.purchase("S", "", nil), 1)

@@ -102,8 +102,8 @@ func (r *Reader) UseByDevice(q *DeviceQuery) *UseByDevice {
 	}
 	answer.add(r, q.name, rows)
 	answer.Incomplete = r.useGap(q.first, q.last)
-	if answer.Incomplete == "" && answer.Others != nil {
-		answer.Incomplete = "some requests named no device or project, or were imported from a separated node"
+	if answer.Incomplete == "" && slices.ContainsFunc(answer.Others, func(o OtherUse) bool { return o.Uses > 0 }) {
+		answer.Incomplete = "some uses have no device, such as those imported from a separated node"
 	}
 	return answer
 }
