@@ -52,6 +52,9 @@ func TestDemandOfAPoolWithAnOveruseBudget(t *testing.T) { // [STAT-7]
 	b.purchase("M", project, withBudget)
 	b.work(project, 0, 12)
 	b.wantNeeded("L/a", 12)
+	if got := b.reportRow("2026-11", "L/a").Fallback; got != "M/a" {
+		t.Errorf("the report names %q as the item with room, want M/a", got)
+	}
 }
 
 func TestCapInAPoolIsNoReasonToBuy(t *testing.T) { // [STAT-8]

@@ -131,7 +131,8 @@ func renewalRows(due []admin.Renewal) (rows []renewalRow) {
 
 // reportTone is the color of an item's bar: it says how near the period came to the quota.
 func reportTone(i admin.ItemReport) string {
-	return itemwords.Gauge{Serves: true, Percent: cmp.Or(i.MostInPeriod, i.Used) * 100 / max(i.Quota, 1)}.Tone()
+	percent := cmp.Or(i.MostInPeriod, i.Used) * 100 / max(i.Quota, 1)
+	return itemwords.Gauge{Serves: true, Percent: percent, Covered: i.Fallback != "" && i.Refused == 0}.Tone()
 }
 
 func (d *reportPage) projectRows() (rows []projectUseRow) {

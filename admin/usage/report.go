@@ -64,6 +64,8 @@ type ItemReport struct {
 	// If the quota was too small: the most seats that were held, awaited or refused at a time in the period, together
 	// with the items that serve the same requests [STAT-7].
 	Needed uint64 `json:"needed,omitempty"`
+	// An item that has room now when this one is full, as LicenseId/ItemId; missing if there is none [STAT-8].
+	Fallback string `json:"fallback,omitempty"`
 	// The license was revised after the period began. The fields quota and sold are the current ones.
 	Revised bool `json:"revised,omitempty"`
 

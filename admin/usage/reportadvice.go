@@ -30,6 +30,9 @@ func (r *Reader) advise(report *Report, p Period) {
 		if cover.Supply != nil && remaining(i) > 0 {
 			row.Outlook = ""
 		}
+		if cover.Fallback != nil {
+			row.Fallback = cover.Fallback.Name()
+		}
 		row.runsOut = row.runsOut && cover.Supply == nil
 		r.JointForecast(i, cover, func(f *Forecast) { row.setOutlook(i, f, r.today()) })
 		r.AfterTurn(func() { row.Advice = a.advice(i, cover) })
