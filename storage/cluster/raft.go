@@ -132,7 +132,7 @@ func (r *Raft) Receive(message []byte) error {
 	if m.GetTo() != r.config.ID || m.GetType() == pb.MsgProp || m.GetType() == pb.MsgSnap {
 		return fmt.Errorf("a message of node %d is not for this node", m.GetFrom())
 	}
-	if r.ignores(m) {
+	if r.ignores(m) || r.answersEarlierTerm(m) {
 		return nil
 	}
 	if r.contradicts(m) {
@@ -149,6 +149,12 @@ func (r *Raft) Receive(message []byte) error {
 		r.silent = 0
 	}
 	return nil
+}
+
+// answersEarlierTerm says whether m is a follower's answer to a message that this leader sent in an earlier term.
+// It has no index. Raft would conclude that the follower's log is empty, and send it the whole state.
+func (r *Raft) answersEarlierTerm(m *pb.Message) bool {
+	return m.GetType() == pb.MsgAppResp && !m.GetReject() && m.GetIndex() == 0 && m.GetTerm() == r.state.Term
 }
 
 // Unreachable says that messages to a node are lost at present.

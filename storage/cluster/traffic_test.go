@@ -100,3 +100,33 @@ func TestCatchingUpUnderTraffic(t *testing.T) {
 		t.Errorf("the follower still lacks %d entries", lacks)
 	}
 }
+
+// A node answers a late heartbeat of an earlier term. The leader must not conclude that the node has no entries.
+func TestLateHeartbeatCausesNoStateTransfer(t *testing.T) {
+	s := newSteady(t)
+	for s.leader.log.First() == 0 {
+		s.propose()
+		s.exchange(0)
+		if err := s.leader.log.Release(s.leader.log.Last()); err != nil {
+			t.Fatal(err)
+		}
+	}
+	s.propose()
+	s.exchange(0)
+	heartbeat := func() letter {
+		s.tick()
+		return s.mail[slices.IndexFunc(s.mail, func(l letter) bool { return l.to == 3 })]
+	}
+	late := heartbeat()
+	for _, ids := range [][2]uint64{{1, 2}, {2, 1}} {
+		s.nodes[ids[0]-1].raft.Transfer(ids[1], 0)
+		s.nodes[ids[0]-1].work()
+		s.exchange(3)
+	}
+	s.mail = []letter{heartbeat(), late}
+	s.exchange(0)
+	if len(s.leader.needs) > 0 {
+		t.Errorf("nodes %v are sent the whole state, want only the missing entries", s.leader.needs)
+	}
+	s.allHaveApplied("after the late heartbeat")
+}
