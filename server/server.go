@@ -350,8 +350,8 @@ func (s *Server) Close() error {
 		s.Replica.HandOver(0)
 	}
 	stopped := s.Decider.Stop()
-	if errors.Is(stopped, cluster.ErrInDoubt) { // it is in the log, and was not answered
-		s.Log.Warn("the last change waited for another node: it is in doubt until the next start")
+	if errors.Is(stopped, cluster.ErrInDoubt) || errors.Is(stopped, cluster.ErrNotLeader) { // the disk is sound
+		s.Log.Warn("the cluster did not confirm the last change: it is in doubt until the next start")
 		stopped = nil
 		s.Store.Settle()
 	}

@@ -124,6 +124,9 @@ func (r *Replica) Transfer(name string) error {
 		return fmt.Errorf("node %s does not answer at its address %s, so devices may not find it, and this one goes on; "+
 			"see \"muster cluster status\"", name, n.Address)
 	}
+	if info.Stopping {
+		return fmt.Errorf("node %s is stopping, so this one goes on; try again after its next start", name)
+	}
 	if n.Kind == cluster.Full && !answers {
 		return fmt.Errorf("node %s does not answer, so this one goes on; see \"muster cluster status\"", name)
 	}
@@ -158,11 +161,12 @@ func (r *Replica) HandOver(to uint64) bool {
 		return true
 	}
 	witness, _ := r.members.Load().Of(cluster.Witness)
-	r.stopDeciding()
+	term := r.stopDeciding()
 	for began, wait := time.Now(), nobodyTime; time.Since(began) < wait; time.Sleep(tickOfHandOver) {
 		leading := false
 		member.Ask(func(x *cluster.Raft) {
-			if leading = x.Leading() != 0; leading && x.Transfer(to, witness.ID) {
+			leading = x.Leading() == term // in a later term the node decides again, and a transfer would drop its entry
+			if leading && x.Transfer(to, witness.ID) {
 				wait = handOverTime
 			}
 		})
@@ -224,21 +228,27 @@ func (r *Replica) findSuccessor(suits func(nodeInfo) bool) (id uint64, found boo
 			continue
 		}
 		info, ok := r.ask(r.quit, p)
-		if ok && !info.DiskLow && !info.Outdated && suits(info) {
+		if ok && !info.DiskLow && !info.Outdated && !info.Stopping && suits(info) {
 			return p.ID, true
 		}
 	}
 	return 0, false
 }
 
-// stopDeciding stops the decider from deciding, once all its decisions are final.
-func (r *Replica) stopDeciding() {
+// stopDeciding stops the decider from deciding, once all its decisions are final. It returns their term.
+func (r *Replica) stopDeciding() (term uint64) {
 	r.server.Service.Suspend()
-	rested := make(chan struct{})
-	r.server.Decider.Between(func(y *decider.Cycle) error { y.StopLeading(); close(rested); return nil })
+	stopped := make(chan uint64, 1)
+	r.server.Decider.Between(func(y *decider.Cycle) error {
+		y.StopLeading()
+		stopped <- r.term.Load()
+		return nil
+	})
 	select {
-	case <-rested:
+	case term = <-stopped:
+		return term
 	case <-r.server.Decider.Done():
+		return r.term.Load()
 	}
 }
 

@@ -67,3 +67,15 @@ func (r *Replica) Term() (term uint64) {
 	r.with(func(m *cluster.Member) { m.Ask(func(x *cluster.Raft) { term = x.Term() }) })
 	return term
 }
+
+// Leading is [cluster.Raft.Leading].
+func (r *Replica) Leading() (term uint64) {
+	r.with(func(m *cluster.Member) { m.Ask(func(x *cluster.Raft) { term = x.Leading() }) })
+	return term
+}
+
+// Elect asks Raft to pass the lead to a node, without this node's decider. It says whether that node leads.
+func (r *Replica) Elect(next *Replica) bool {
+	r.with(func(m *cluster.Member) { m.Ask(func(x *cluster.Raft) { x.Transfer(next.file.ID, 0) }) })
+	return next.Leading() != 0
+}

@@ -77,6 +77,7 @@ type Replica struct {
 
 	// Parts that are synchronized by themselves.
 	givesWay atomic.Bool // the lead is being handed over
+	stopping atomic.Bool // see WillStop
 	sending  transfers
 	copies   refusedCopies
 	health   health
@@ -443,8 +444,12 @@ func (r *Replica) Ended() <-chan struct{} { return r.joined.Done() }
 // Err is why the node can't take part any more.
 func (r *Replica) Err() error { return r.joined.Err() }
 
-// WillStop says that the server is about to stop: the node does not wait for its standby much longer.
-func (r *Replica) WillStop() { r.with((*cluster.Member).Leave) }
+// WillStop says that the server is about to stop. The node does not wait for its standby much longer, and other nodes
+// no longer choose it as their successor.
+func (r *Replica) WillStop() {
+	r.stopping.Store(true)
+	r.with((*cluster.Member).Leave)
+}
 
 // Between runs f while nothing is written to the log.
 func (r *Replica) Between(f func()) error {

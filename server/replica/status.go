@@ -31,6 +31,7 @@ type nodeInfo struct {
 	Index    uint64          `json:"index"`           // of the last entry that its state has
 	DiskFree uint64          `json:"diskFree"`
 	DiskLow  bool            `json:"diskLow"`
+	Stopping bool            `json:"stopping,omitempty"`
 	// Correction is how much the time of its decisions is behind Time.
 	Correction time.Duration `json:"correction,omitempty"`
 	// Where it serves devices, see [cluster.Node].
@@ -80,7 +81,7 @@ func (r *Replica) info() (i nodeInfo, ok bool) {
 	licensed := n.Store.Core.Catalog()
 	return nodeInfo{
 		Server: licensed.Server.String(), Foreign: foreignLicenses(licensed), Misplaced: r.connections.Misplaced(),
-		Outdated: outdated, Stuck: stuck, Reigns: reigns, Problems: ownProblems(n),
+		Outdated: outdated, Stuck: stuck, Reigns: reigns, Problems: ownProblems(n), Stopping: r.stopping.Load(),
 		Unreached: r.connections.Unreached(), Copies: r.copies.at(n.Now()), Refusing: refusing(n.Secure),
 		others: others{append(slices.Clone(known.Peers), self), known.At}, Posts: posts, Devices: devicesAt(r.config.Listen, *r.address.Load(), n.Port.Addr()), Handshake: n.Identity.Public.HandshakeKey,
 		Version: build.Version(), Release: license.Today, Started: n.Started, Time: n.Clock.Corrected(), Leads: r.leads.Load(), Alone: member.Alone(), Index: n.Decider.Stats.Index.Load(),
