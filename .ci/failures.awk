@@ -1,6 +1,7 @@
 # Of the output of "go test", with or without -v: what the failed tests said last.
 /^=== (RUN|NAME|CONT) / { test = $3; failed = 0; next }
 /^=== / { next }
+/^time=[^ ]* level=(DEBUG|INFO|WARN) / { next } # the logs of parallel tests would push out the failure
 /^ *--- FAIL: / {
 	lines = split(said[$3], line, "\n")
 	for (i = lines > 8 ? lines - 8 : 1; i < lines; i++) print line[i]
