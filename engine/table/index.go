@@ -10,6 +10,7 @@ import "hash/maphash"
 // grows, and a load between 0.68 and 0.85, that is 4.7 to 5.9 bytes a row.
 type Index struct {
 	seed   maphash.Seed
+	keys   uint32
 	shards [1 << shardBits]shard
 }
 
@@ -38,12 +39,7 @@ func NewIndex(rows uint32) *Index {
 }
 
 // Len is how many keys there are.
-func (x *Index) Len() (n uint32) {
-	for i := range x.shards {
-		n += uint32(x.shards[i].used)
-	}
-	return n
-}
+func (x *Index) Len() uint32 { return x.keys }
 
 func keyOf(rows *Table, n uint32) *[16]byte { return (*[16]byte)(rows.At(n)) }
 
@@ -97,6 +93,7 @@ func (x *Index) Add(key *[16]byte, n uint32, rows *Table) {
 	}
 	x.enter(h, n)
 	s.used++
+	x.keys++
 }
 
 // Remove takes a key out of the index, while its row still begins with it.
@@ -116,6 +113,7 @@ func (x *Index) Remove(key *[16]byte, rows *Table) {
 	}
 	s.words[slot] = 0
 	s.used--
+	x.keys--
 	for next(); s.words[slot] != 0; next() { // those behind it were entered past it, perhaps
 		moved := s.words[slot]&rowMask - 1
 		s.words[slot] = 0
