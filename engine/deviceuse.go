@@ -51,13 +51,22 @@ func (c *Core) countUse(k useKey, day uint32, value useValue, delta int64) {
 	if delta == 0 || delta > 0 && !c.counting.byDevice || !c.counting.active {
 		return
 	}
-	e, hash := useEffect{value: value, delta: delta}, c.uses.hash(&k)
+	c.writeUse(useEffect{c.useRowsOn(&k, day, delta > 0), value, delta})
+}
+
+// useRowsOn finds or creates a key's rows of a day and of its month. Each may be noRow.
+func (c *Core) useRowsOn(k *useKey, day uint32, create bool) (rows [2]uint32) {
+	hash := c.uses.hash(k)
 	for i, p := range c.uses.dayAndMonth(day) {
-		e.rows[i] = c.uses.find(p, &k, hash)
-		if e.rows[i] == noRow && delta > 0 {
-			e.rows[i] = c.newUseRow(p, &k)
+		rows[i] = c.uses.find(p, k, hash)
+		if rows[i] == noRow && create {
+			rows[i] = c.newUseRow(p, k)
 		}
 	}
+	return rows
+}
+
+func (c *Core) writeUse(e useEffect) {
 	if e.rows != [2]uint32{noRow, noRow} {
 		c.body = e.append(c.body)
 		e.apply(c)
@@ -65,24 +74,34 @@ func (c *Core) countUse(k useKey, day uint32, value useValue, delta int64) {
 }
 
 // countReported counts the lines of a report for its device, with one effect for consecutive lines of a day.
-func (c *Core) countReported(k useKey, lines []protocol.Line) {
+func (c *Core) countReported(stream uint32, k useKey, lines []protocol.Line) {
 	sum := int64(0)
 	for i, l := range lines {
 		sum += int64(l.Count)
 		if day := l.Slot / slotsPerDay; i+1 == len(lines) || lines[i+1].Slot/slotsPerDay != day {
-			c.countReportedOn(k, day, sum)
+			c.countReportedOn(stream, k, day, sum)
 			sum = 0
 		}
 	}
 }
 
-func (c *Core) countReportedOn(k useKey, day uint32, n int64) {
-	if day == c.day() {
-		c.countUse(k, day, useOnTime, n)
-		return
+func (c *Core) countReportedOn(stream uint32, k useKey, day uint32, n int64) {
+	switch {
+	case day != c.day():
+		c.countUse(k, day, useReported, n)
+		c.countUse(k, c.day(), useArrived, n)
+	case n > 0:
+		c.writeUse(useEffect{c.currentUseRows(stream, &k), useOnTime, n})
 	}
-	c.countUse(k, day, useReported, n)
-	c.countUse(k, c.day(), useArrived, n)
+}
+
+// currentUseRows is useRowsOn for today. Most reports have the rows of their stream's last one, and need no search.
+func (c *Core) currentUseRows(stream uint32, k *useKey) [2]uint32 {
+	rows, periods := &c.uses.lastRows[stream%lastRowsMax], c.uses.dayAndMonth(c.day())
+	if !c.uses.isRowOf(rows[0], periods[0], k) || !c.uses.isRowOf(rows[1], periods[1], k) {
+		*rows = c.useRowsOn(k, c.day(), true)
+	}
+	return *rows
 }
 
 // countWaited counts a wait that has ended at a unix second, on each of its days.

@@ -34,6 +34,27 @@ func TestUseByDeviceStaysWithinItsMemory(t *testing.T) { // [STAT-6]
 	}
 }
 
+// A stream's cached rows are those of its last report, which may have had another item or day.
+func TestUseOfAStreamWithTwoItems(t *testing.T) { // [STAT-6]
+	b := newBed(t)
+	scans := []string{"ChargeWay", "scan", "Quota", "1000"}
+	p := b.imported("1", scans, append(scans, "Product", "OCR"))
+	d := b.device(p)
+	d.checkIn(want("DBR"))
+	d.checkIn(want("OCR"))
+	for _, items := range [][]uint32{{1, 1, 2}, {2, 1, 1}} {
+		b.tick(24 * time.Hour)
+		for _, d.item = range items {
+			d.report(5)
+		}
+		for item, uses := range map[uint32]uint64{1: 10, 2: 5} {
+			if got := b.core.useOn(useKeyOf(&d.uuid, p.Ordinal, item), b.core.day()).reported; got != uses {
+				t.Errorf("reports on items %v: item %d has %d uses, want %d", items, item, got, uses)
+			}
+		}
+	}
+}
+
 // A restart keeps the refused devices, and knows which seats are those of one device.
 func TestDemandAfterARestart(t *testing.T) { // [STAT-7]
 	b := newBed(t)

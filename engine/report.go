@@ -191,7 +191,7 @@ func (c *Core) countReport(d *Decision, at place, st *seat) (*catalog.Item, uint
 	}
 	c.countDays(at, st, &r.UUID, r.Lines)
 	if c.counting.byDevice {
-		c.countReported(useKeyOf(&r.UUID, project, r.Item), r.Lines)
+		c.countReported(r.Stream, useKeyOf(&r.UUID, project, r.Item), r.Lines)
 	}
 	if item != nil && item.ChargeWay.BySlot() {
 		c.countSlots(item, at, st, &r.UUID, r.Lines)

@@ -94,7 +94,12 @@ type useIndex struct {
 	seed    maphash.Seed
 	periods map[UsePeriod]*periodRows
 	recent  [2]*periodRows // the day that was looked up last, and its month
+
+	// lastRows caches the day's and the month's row by stream. An entry may be outdated, or another stream's.
+	lastRows [lastRowsMax][2]uint32
 }
+
+const lastRowsMax = 1 << 16 // above UseRowsMax, so that few streams share an entry
 
 func (s *state) useRow(n uint32) *useRow  { return (*useRow)(s.useTable.At(n)) }
 func (s *state) editUse(n uint32) *useRow { return (*useRow)(s.useTable.Edit(n, s.index)) }
@@ -195,11 +200,15 @@ func (x *useIndex) insert(p *periodRows, row uint32) {
 func (x *useIndex) find(p *periodRows, k *useKey, hash uint64) uint32 {
 	mask := uint64(len(p.cells) - 1)
 	for at := hash & mask; p.cells[at] != 0; at = (at + 1) & mask {
-		if row := p.cells[at] - 1; x.useRow(row).useKey == *k && x.owner(row/table.RowsPerPage).period == p.period {
+		if row := p.cells[at] - 1; x.isRowOf(row, p, k) {
 			return row
 		}
 	}
 	return noRow
+}
+
+func (x *useIndex) isRowOf(row uint32, p *periodRows, k *useKey) bool {
+	return row < x.useTable.Rows() && x.useRow(row).useKey == *k && x.owner(row/table.RowsPerPage).period == p.period
 }
 
 // oldestExpired is the period whose pages are reused next, nil if there is none.
