@@ -53,6 +53,7 @@ func (q *SeriesQuery) addRow(r *counterRow) {
 	for i, n := range r.values {
 		if at := r.key.bucket*counterValues + uint32(i); at >= q.first && at <= q.last {
 			values[at-q.first] += n
+			q.addToItem(r.key.item, n)
 		}
 	}
 }

@@ -38,6 +38,8 @@ func (c *Core) Series(s Scope, m Measure, g Grain, first, last uint32) []Series 
 type SeriesQuery struct {
 	Lines []Series
 	Items func(ordinal uint32) bool // narrows the scope of a sum; may be nil
+	// ByItem also gets the sum of each item, by ordinal. It may be nil, or too short for the newest items.
+	ByItem []uint64
 
 	scope       Scope
 	measure     Measure
@@ -135,6 +137,7 @@ func (q *SeriesQuery) add(c *Core, values []uint64, project, item uint32, module
 			r := c.counter(row)
 			for j := range n {
 				values[q.at+j] += r.values[int(at)+j]
+				q.addToItem(item, r.values[int(at)+j])
 			}
 		}
 		q.at += n
@@ -143,6 +146,12 @@ func (q *SeriesQuery) add(c *Core, values []uint64, project, item uint32, module
 		q.at = 0
 	}
 	return looked
+}
+
+func (q *SeriesQuery) addToItem(item uint32, n uint64) {
+	if int(item) < len(q.ByItem) {
+		q.ByItem[item] += n
+	}
 }
 
 // counts says whether a total row's key has series of a summed measure.

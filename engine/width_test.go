@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -63,6 +64,29 @@ func TestOneProjectCostsNoMoreAmongMany(t *testing.T) {
 	q := NewSeriesQuery(Scope{Project: d.p.Ordinal}, Uses, Day, b.core.day(), b.core.day())
 	if !q.Step(b.core) || q.Lines[0].Values[0] != 3 {
 		t.Errorf("one step has read %v, want all 3 uses", q.Lines)
+	}
+}
+
+// A wide sum goes through the rows of its time, and a narrow one looks them up. [STAT-6]
+func TestSumsByItem(t *testing.T) {
+	for _, projects := range []int{3, seriesStep + 1} {
+		b := newBed(t)
+		b.imported("1", endless)
+		b.worker(b.imported("2", endless)).report(7)
+		devices := b.sites(projects)
+		devices[0].report(100)
+		b.tick(24 * time.Hour)
+		devices[0].report(2)
+		devices[1].report(3)
+		for days, want := range [][]uint64{{0, 5, 0}, {0, 105, 7}} {
+			q := NewSeriesQuery(Scope{}, Uses, Day, b.core.day()-uint32(days), b.core.day())
+			q.ByItem = make([]uint64, len(want))
+			for !q.Step(b.core) {
+			}
+			if !slices.Equal(q.ByItem, want) || (q.scan != nil) != (projects > seriesStep) {
+				t.Errorf("%d projects: got %v, by a scan: %v; want %v", projects, q.ByItem, q.scan != nil, want)
+			}
+		}
 	}
 }
 

@@ -165,28 +165,36 @@ func (r *Reader) visitUse(p engine.UsePeriod, only *[16]byte, visit func(*engine
 
 // chargedByItem reads the uses and refusals of the items' own counters, by ordinal. 0 has the refusals of no item.
 func (r *Reader) chargedByItem(q *DeviceQuery) []UseSums {
-	r.EndTurn()
-	sums := make([]UseSums, max(1, len(r.cat.Items)))
 	first, last := q.days()
-	read := func(item uint32, m engine.Measure) uint64 {
-		return sum(r.values(engine.Scope{Project: q.scope.Project, Item: item}, m, engine.Day, first, last))
-	}
-	if q.scope.Item == 0 {
-		sums[0].Refusals = read(0, engine.Denials)
-	}
-	for i := range catalog.All(r.cat.Items) {
-		if q.scope.Item != 0 && q.scope.Item != i.Ordinal {
-			continue
+	read := func(m engine.Measure, happened bool) []uint64 {
+		query := engine.NewSeriesQuery(q.scope, m, engine.Day, first, last)
+		query.ByItem = make([]uint64, max(1, len(r.cat.Items)))
+		if happened { // among thousands of items, each reading takes tens of milliseconds
+			r.Steps(query.Step)
 		}
-		ever := r.useEver(i)
-		use := quota.Use{Counted: read(i.Ordinal, engine.Uses)}
-		if ever.NotReported+ever.Rejected > 0 {
-			use.NotReported, use.Rejected = read(i.Ordinal, engine.NotReported), read(i.Ordinal, engine.Rejected)
-		}
-		sums[i.Ordinal] = UseSums{Uses: use.Used(), Refusals: read(i.Ordinal, engine.Denials)}
-		sums[0].Refusals = quota.Above(sums[0].Refusals, sums[i.Ordinal].Refusals)
+		return query.ByItem
 	}
+	denials, ever := sum(r.values(q.scope, engine.Denials, engine.Day, first, last)), r.correctionsEver()
+	ofItem, counted := read(engine.ItemDenials, denials > 0), read(engine.Uses, true)
+	notReported, rejected := read(engine.NotReported, ever.NotReported > 0), read(engine.Rejected, ever.Rejected > 0)
+	r.EndTurn()
+	sums := make([]UseSums, len(counted))
+	for i := range sums {
+		use := quota.Use{Counted: counted[i], NotReported: notReported[i], Rejected: rejected[i]}
+		sums[i] = UseSums{Uses: use.Used(), Refusals: ofItem[i]}
+	}
+	sums[0].Refusals = quota.Above(denials, sum(ofItem))
 	return sums
+}
+
+// correctionsEver adds up the unreported and the rejected uses of all items.
+func (r *Reader) correctionsEver() (all quota.Use) {
+	for i := range catalog.All(r.cat.Items) {
+		use := r.useEver(i)
+		all.NotReported += use.NotReported
+		all.Rejected += use.Rejected
+	}
+	return all
 }
 
 func (q *DeviceQuery) sort(rows []useSum) {
