@@ -2,10 +2,9 @@ package main
 
 import (
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
-
-	"path/filepath"
 
 	"muster/engine"
 	"muster/engine/catalog"
