@@ -11,14 +11,14 @@ import (
 	"muster/storage"
 )
 
-// Lasting problems of the licenses and of the machine that they are bound to [ACT-3] [SRV-2].
+// Lasting problems of the data directory, of its licenses, and of the machine that they are bound to [ACT-3] [SRV-2].
 
-// watchLicenses logs these problems at each start, and keeps them in the server's list.
-func (s *Server) watchLicenses() {
-	for _, p := range s.licenseProblems() {
+// watchProblems logs the problems of a source at each start, and keeps them in the server's list.
+func (s *Server) watchProblems(source func() []problems.Lasting) {
+	for _, p := range source() {
 		s.Log.Warn(p.String())
 	}
-	s.Problems.Watch(s.licenseProblems)
+	s.Problems.Watch(source)
 }
 
 func (s *Server) licenseProblems() (list []problems.Lasting) {
@@ -107,6 +107,20 @@ func hardwareProblem(id *storage.Identity, serving []*catalog.License) []problem
 		Advice: fmt.Sprintf("put the former value back and restart the server. Or move to the present hardware: "+
 			"ask your vendor for a revision for the UUID %s, then give that UUID in the setting rebind, restart, "+
 			"and import the revision", id.PresentUUID),
+	}}
+}
+
+// discardedProblem finds a server that was started on the data that a restore into a folder of its volume had replaced.
+func (s *Server) discardedProblem() []problems.Lasting {
+	restored := storage.RestoredInside(s.Data)
+	if restored == "" {
+		return nil
+	}
+	return []problems.Lasting{{
+		Kind: problems.DataDirectory, Subject: "discarded", Urgent: true,
+		Text: fmt.Sprintf("a backup was restored into %s, but this server uses the discarded data in %s", restored, s.Data),
+		Advice: fmt.Sprintf("to serve the restored data, set data (in a container, MUSTER_DATA) to %s, and restart. "+
+			"To keep the data in use, move that folder away, or take a backup and restore it with --replace", restored),
 	}}
 }
 

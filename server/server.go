@@ -174,7 +174,8 @@ func (s *Server) Recover() error {
 		"devices", store.Core.Streams(), "took", time.Since(began).Round(time.Millisecond).String())
 	s.Service.Attach(store.Core, s.Decider)
 	go s.Decider.Run()
-	s.watchLicenses()
+	s.watchProblems(s.discardedProblem)
+	s.watchProblems(s.licenseProblems)
 	s.Plane.Recovered()
 	if s.Replica != nil {
 		s.Replica.TakePart()

@@ -74,6 +74,18 @@ func TestVerify(t *testing.T) {
 }
 
 // What is damaged is named, and nothing is said to add up.
+// What keeps the check from its work is no damage.
+func TestVerifyCannotCheck(t *testing.T) {
+	b := newBed(t)
+	b.close()
+	if err := os.WriteFile(filepath.Join(b.path, "FORMAT"), formatLine(99), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := Verify(b.path, verifyOptions()); !errors.Is(err, ErrUnchecked) {
+		t.Errorf("a newer format: %v", err)
+	}
+}
+
 func TestVerifyFindsDamage(t *testing.T) {
 	flip := func(path string, at int64) error {
 		f, err := os.OpenFile(path, os.O_RDWR, 0)

@@ -48,6 +48,9 @@ func OpenDir(path string) (*Dir, error) {
 		return nil, unusable(path, err)
 	}
 	if err = d.writable(); err == nil {
+		err = entriesOf(path).Finish()
+	}
+	if err == nil {
 		err = d.gate()
 	}
 	if err == nil {

@@ -27,6 +27,9 @@ var replicatedIn = map[int]bool{
 	formatSingle: false, formatReplicated: true, // it may hold packed rows of slots, refusals and use by device
 }
 
+// errNewer ends the error about a directory of a newer format.
+var errNewer = errors.New("start the version that wrote it, or a newer one")
+
 // formatLine is the content of DATA/FORMAT.
 func formatLine(version int) []byte {
 	return fmt.Appendf(nil, "muster data directory, format %d\n", version)
@@ -58,7 +61,7 @@ func (d *Dir) checkFormat() error {
 	case !bytes.Equal(got, formatLine(version)) || version <= formatReplicated && !known:
 		return fmt.Errorf("data directory %s: its file FORMAT says %.60q, which no muster has written: it is damaged; check the disk and restore the data directory from a backup", d.Path, got)
 	case version > formatReplicated:
-		return fmt.Errorf("data directory %s is of format %d, this muster reads up to %d: start the version that wrote it, or a newer one", d.Path, version, formatReplicated)
+		return fmt.Errorf("data directory %s is of format %d, this muster reads up to %d: %w", d.Path, version, formatReplicated, errNewer)
 	}
 	d.format, d.Replicated = version, replicated
 	return nil
@@ -77,7 +80,7 @@ func (d *Dir) initialize() error {
 	}
 	for _, e := range entries {
 		if e.Name() != "lock" && e.Name() != "lost+found" {
-			return fmt.Errorf("data directory %s holds %q but no FORMAT file: it is not a muster data directory; name an empty or new one", d.Path, e.Name())
+			return fmt.Errorf("data directory %s holds %q but no FORMAT file: it is not a muster data directory; name an empty or new one%s", d.Path, e.Name(), nestedHint(d.Path))
 		}
 	}
 	return d.setFormat()

@@ -4,7 +4,6 @@ package storage
 
 import (
 	"fmt"
-	"path/filepath"
 
 	"golang.org/x/sys/unix"
 )
@@ -27,9 +26,3 @@ func volumeBytes(dir string) (uint64, error) {
 
 // writable says whether this process may make files in a directory.
 func writable(dir string) error { return unix.Access(dir, unix.W_OK|unix.X_OK) }
-
-// isMount says whether another disk begins at a path.
-func isMount(path string) bool {
-	var at, above unix.Stat_t
-	return unix.Lstat(path, &at) == nil && unix.Stat(filepath.Join(path, ".."), &above) == nil && at.Dev != above.Dev
-}

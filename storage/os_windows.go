@@ -30,6 +30,3 @@ func volumeBytes(dir string) (total uint64, err error) {
 // writable says whether this process may make files in a directory. Windows tells
 // only when one is made.
 func writable(string) error { return nil }
-
-// isMount is false: Windows moves a folder that a disk is mounted at.
-func isMount(string) bool { return false }

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"muster/internal/files"
 	"muster/storage/journal"
 	"muster/storage/raftlog"
 )
@@ -84,7 +85,7 @@ func (d *Dir) finishReplace() error {
 
 // replaceWith moves a file or folder into the place of another. It can be repeated after a crash.
 func replaceWith(path, from string) error {
-	if filepath.Base(path) == "journal" && (isMount(path) || linkTarget(path) != path) {
+	if filepath.Base(path) == "journal" && (files.IsMountPoint(path) || linkTarget(path) != path) {
 		return refill(path, from)
 	}
 	if err := os.RemoveAll(path); err != nil {

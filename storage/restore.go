@@ -1,79 +1,162 @@
 package storage
 
 import (
-	"archive/tar"
 	"bytes"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
-	"strings"
-	"syscall"
 	"time"
 
-	"github.com/klauspost/compress/zstd"
-
+	"muster/internal/files"
+	"muster/internal/inplace"
 	"muster/internal/owner"
 	"muster/storage/journal"
 )
 
-// ErrNotABackup means that a file is no backup of this format, or was cut short.
-var ErrNotABackup = errors.New("not a whole muster backup")
-
-// Restore makes a data directory at path of a backup. It is unpacked beside path
-// and handed to check, which may refuse it; only then it takes its place. What
-// was there before, if replace says that it may be replaced, is kept under the
-// name that is returned, "" if there was nothing. If path is a link, its target is replaced.
-// The new files belong to the owner of the former directory, or else of its parent.
+// Restore makes a data directory at path of a backup. The backup is unpacked and handed to check, which may refuse it.
+// Only then it takes its place. The former content, if replace allows that, is kept in the folder that is returned,
+// "" if there was none: beside the directory, or inside one that can't be renamed, such as a mount point.
+// If path is a link, its target is replaced. The new files belong to the owner of the former directory, or else of
+// its parent.
 func Restore(r io.Reader, path string, replace bool, opt Options, check func(unpacked string) error) (before string, err error) {
 	if err := owner.CheckLink(path); err != nil {
 		return "", err
 	}
-	path = linkTarget(path)
-	held, err := vacant(path, replace)
-	if err != nil {
+	to := restoring{path: linkTarget(path), replace: replace, backup: r, opt: opt, check: check}
+	if files.IsMountPoint(to.path) || exists(to.path) && writable(filepath.Dir(to.path)) != nil {
+		return to.inPlace()
+	}
+	return to.byRename()
+}
+
+// restoring has the arguments of [Restore].
+type restoring struct {
+	path    string
+	replace bool
+	backup  io.Reader
+	opt     Options
+	check   func(unpacked string) error
+}
+
+// unpack fills an empty directory with the checked backup.
+func (r restoring) unpack(dir string) error {
+	u := &unpacking{dir: dir}
+	if err := u.run(r.backup, r.opt); err != nil {
+		return err
+	}
+	if err := r.check(dir); err != nil {
+		return err
+	}
+	return noteRestore(dir, r.path, u.info.Made, r.opt)
+}
+
+// byRename unpacks the backup beside the directory, and exchanges the two.
+func (r restoring) byRename() (before string, err error) {
+	entries, err := os.ReadDir(r.path)
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return "", err
 	}
-	if held != nil {
+	if len(entries) > 0 {
+		before = beforeRestore(r.path)
+		if err := r.checkReplaceable(); err != nil {
+			return "", err
+		}
+		if exists(before) {
+			return "", fmt.Errorf("%s has what an earlier restore replaced, and any backups of that server: move it away, then restore again", before)
+		}
+		held, err := lockOnly(r.path)
+		if err != nil {
+			return "", err
+		}
 		defer held.Close()
 	}
-	unpacked := path + ".restoring"
+	unpacked := r.path + ".restoring"
 	if err := os.RemoveAll(unpacked); err != nil {
 		return "", err
 	}
 	defer os.RemoveAll(unpacked)
-	u := &unpacking{dir: unpacked}
-	if err = u.run(r, opt); err != nil {
+	if err := os.Mkdir(unpacked, 0o700); err != nil { // a missing parent may be a disk that is not mounted
 		return "", err
 	}
-	if err = check(unpacked); err != nil {
+	if err := r.unpack(unpacked); err != nil {
 		return "", err
 	}
-	if err = noteRestore(unpacked, held, u.info.Made, opt); err != nil {
+	if err := handOver(unpacked, r.path); err != nil {
 		return "", err
 	}
-	if err := handOver(unpacked, path); err != nil {
-		return "", err
-	}
-	if held != nil {
-		before = beforeRestore(path)
-		if err := os.Rename(path, before); err != nil {
-			if errors.Is(err, syscall.EBUSY) { // a part of the same disk is mounted there
-				err = errors.Join(errMount(path), err)
-			}
+	if before != "" {
+		if err := os.Rename(r.path, before); err != nil {
 			return "", err
 		}
-	} else if err := os.Remove(path); err != nil && !errors.Is(err, os.ErrNotExist) {
+	} else if err := os.Remove(r.path); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return "", err // an empty directory goes
 	}
-	if err := os.Rename(unpacked, path); err != nil {
+	if err := os.Rename(unpacked, r.path); err != nil {
 		return before, err
 	}
-	return before, journal.Dir(filepath.Dir(path)).SyncDir()
+	return before, journal.Dir(filepath.Dir(r.path)).SyncDir()
+}
+
+// backupsFolder is the default place of the backups that a server writes itself.
+const backupsFolder = "backups"
+
+// entriesOf is a data directory as package inplace sees it. The server's own backups stay.
+func entriesOf(path string) inplace.Dir {
+	return inplace.Dir{Path: path, Mark: "FORMAT", Replaces: func(name string) bool { return name != backupsFolder }}
+}
+
+// inPlace unpacks the backup inside the directory, and exchanges its entries.
+func (r restoring) inPlace() (before string, err error) {
+	dir := entriesOf(r.path)
+	old, err := dir.Old()
+	if err == nil && (len(old) > 0 || dir.Pending()) {
+		err = r.checkReplaceable()
+	}
+	if err != nil {
+		return "", err
+	}
+	held, err := lockOnly(r.path)
+	if err != nil {
+		return "", err
+	}
+	defer held.Close()
+	if err := errors.Join(owner.Hand(held.file(files.LockName), r.path), dir.Finish()); err != nil {
+		return "", err
+	}
+	for _, path := range Nested(r.path) { // a server may run there
+		nested, err := lockOnly(path)
+		if err != nil {
+			return "", err
+		}
+		defer nested.Close()
+	}
+	return dir.Restore(r.unpack)
+}
+
+// checkReplaceable says why a directory that is not empty must stay as it is.
+func (r restoring) checkReplaceable() error {
+	d := &Dir{Path: r.path}
+	switch {
+	case !r.replace:
+		return fmt.Errorf("%s is not empty: name a new directory, or say --replace; the old content is then kept", r.path)
+	case files.IsMountPoint(d.file("journal")): // after a reboot, the old journal would hide the restored one
+		return inplace.MountedError(d.file("journal"))
+	case !isDataDir(r.path) && !entriesOf(r.path).Pending():
+		return fmt.Errorf("%s is no muster data directory%s", r.path, nestedHint(r.path))
+	}
+	return nil
+}
+
+// lockOnly locks a directory and reads nothing: it may be damaged, or of a newer version.
+func lockOnly(path string) (*Dir, error) {
+	d := &Dir{Path: path}
+	if err := d.take(false); err != nil {
+		return nil, unusable(path, err)
+	}
+	return d, nil
 }
 
 // linksMax is how many links are followed, as by Linux.
@@ -108,18 +191,20 @@ func handOver(unpacked, path string) error {
 
 // noteRestore writes into the identity that it comes from a backup: a device may know more.
 // Restores that the directory in its place knows of stay known.
-func noteRestore(unpacked string, held *Dir, made time.Time, opt Options) error {
+func noteRestore(unpacked, path string, made time.Time, opt Options) error {
 	d := &Dir{Path: unpacked}
 	f, err := d.readIdentity()
 	if err != nil {
 		return err
 	}
-	if held != nil {
-		if before, err := held.readIdentity(); err == nil && bytes.Equal(before.SigningKey, f.SigningKey) {
-			for _, r := range before.Restores {
-				if !slices.Contains(f.Restores, r) {
-					f.Restores = append(f.Restores, r)
-				}
+	for _, former := range append(Nested(path), path) {
+		before, err := (&Dir{Path: former}).readIdentity()
+		if err != nil || !bytes.Equal(before.SigningKey, f.SigningKey) {
+			continue
+		}
+		for _, r := range before.Restores {
+			if !slices.Contains(f.Restores, r) {
+				f.Restores = append(f.Restores, r)
 			}
 		}
 	}
@@ -130,12 +215,14 @@ func noteRestore(unpacked string, held *Dir, made time.Time, opt Options) error 
 // beforeRestore is the path of the former directory after a backup has replaced it.
 func beforeRestore(path string) string { return linkTarget(path) + ".before-restore" }
 
-// checkRestored refuses to begin a new directory in the place of one that a restore
-// has moved away, and was killed before it put the restored one there.
+// checkRestored refuses to begin a new directory in the place of one that a restore has moved away.
 func checkRestored(path string) error {
 	entries, err := os.ReadDir(path)
 	if len(entries) > 0 || err != nil && !errors.Is(err, os.ErrNotExist) {
 		return nil
+	}
+	if err := checkMovedByParent(path); err != nil {
+		return err
 	}
 	before := beforeRestore(path)
 	if _, err := os.Stat(before); err != nil {
@@ -144,160 +231,4 @@ func checkRestored(path string) error {
 	return fmt.Errorf("nothing is in %s, and %s holds what was there before a restore that was cut short: restore again, or rename it back; remove it if a new server is to begin here", path, before)
 }
 
-// vacant says whether a restored directory may take the place of what is at
-// path. A data directory there is returned locked.
-func vacant(path string, replace bool) (*Dir, error) {
-	entries, err := os.ReadDir(path)
-	switch {
-	case isMount(path):
-		return nil, errMount(path)
-	case errors.Is(err, os.ErrNotExist) || err == nil && len(entries) == 0:
-		return nil, nil
-	case err != nil:
-		return nil, err
-	case !replace:
-		return nil, fmt.Errorf("%s is not empty: name a new directory, or say --replace; the old content is then kept beside it", path)
-	}
-	if before := beforeRestore(path); exists(before) {
-		return nil, fmt.Errorf("%s has what an earlier restore replaced, and any backups of that server: move it away, then restore again", before)
-	}
-	d := &Dir{Path: path}
-	if mounted := d.file("journal"); isMount(mounted) { // after a reboot, the old journal would hide the restored one
-		return nil, fmt.Errorf("a disk is mounted at %s: unmount it, take it out of /etc/fstab, and restore again", mounted)
-	}
-	if !exists(d.file("FORMAT")) && !exists(d.file("identity.json")) {
-		return nil, fmt.Errorf("%s is no muster data directory", path)
-	}
-	if err = d.take(false); err != nil { // that is all: it may be damaged, or of a newer version
-		return nil, unusable(path, err)
-	}
-	return d, nil
-}
-
 func exists(path string) bool { _, err := os.Lstat(path); return err == nil }
-
-func errMount(path string) error {
-	return fmt.Errorf("%s is where a disk or volume is mounted, which can't be replaced as a whole: restore into a new directory on it, such as %s, and name that in the setting data", path, filepath.Join(path, "restored"))
-}
-
-// A backup may come from anywhere, so the sizes in it are not trusted.
-const (
-	windowMax = 8 << 20   // of its compression; twice that of the encoder's
-	fileMax   = 256 << 20 // of a file in it; a segment of the journal has 64 MiB
-	roomKept  = 256 << 20 // on the disk, for whatever else is there
-)
-
-// unpacking is a backup on its way into a directory.
-type unpacking struct {
-	dir      string
-	info     BackupInfo
-	complete bool
-}
-
-var segmentName = regexp.MustCompile(`^journal/[0-9a-f]{16}\.log$`)
-
-func (u *unpacking) run(r io.Reader, opt Options) error {
-	for _, dir := range []string{u.dir, filepath.Join(u.dir, "journal")} {
-		if err := os.Mkdir(dir, 0o700); err != nil {
-			return err
-		}
-	}
-	compressed, err := zstd.NewReader(r, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(windowMax))
-	if err != nil {
-		return err
-	}
-	defer compressed.Close()
-	pages, err := openBadger(filepath.Join(u.dir, "state"), opt.Log)
-	if err != nil {
-		return err
-	}
-	state, in := io.Pipe()
-	loaded := make(chan error, 1)
-	go func() {
-		err := loadState(state, pages.db)
-		state.CloseWithError(err)
-		loaded <- err
-	}()
-	err = u.files(tar.NewReader(compressed), in)
-	in.CloseWithError(err)              // nil: the end of the state
-	if failed := <-loaded; err == nil { // else it is the same error
-		err = failed
-	}
-	return errors.Join(err, pages.Close(), journal.Dir(filepath.Join(u.dir, "journal")).SyncDir(), journal.Dir(u.dir).SyncDir())
-}
-
-// files writes the backup's files to the directory, and the state to in.
-func (u *unpacking) files(archive *tar.Reader, in io.Writer) error {
-	for first := true; ; first = false {
-		h, err := archive.Next()
-		if err == io.EOF {
-			break
-		}
-		if err != nil {
-			return fmt.Errorf("%w: %w", ErrNotABackup, err)
-		}
-		if err := u.checkRoom(h); err != nil {
-			return err
-		}
-		if first {
-			err = u.begin(h, archive)
-		} else {
-			err = u.file(h, archive, in)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	if !u.complete {
-		return fmt.Errorf("%w: its end is missing", ErrNotABackup)
-	}
-	return nil
-}
-
-// checkRoom refuses a file for which there is no room.
-func (u *unpacking) checkRoom(h *tar.Header) error {
-	free, err := (&Dir{Path: u.dir}).Free()
-	switch {
-	case err != nil:
-		return err
-	case h.Size > fileMax:
-		return fmt.Errorf("%w: %q has %d bytes", ErrNotABackup, h.Name, h.Size)
-	case uint64(h.Size)+roomKept > free:
-		return fmt.Errorf("the disk has %d MB left, and %q needs %d MB: restore to another one with --data", free/1e6, h.Name, h.Size/1e6)
-	}
-	return nil
-}
-
-func (u *unpacking) begin(h *tar.Header, r io.Reader) error {
-	if h.Name != backupInfoFile || json.NewDecoder(io.LimitReader(r, 1<<10)).Decode(&u.info) != nil {
-		return ErrNotABackup
-	}
-	if u.info.Format != backupFormat {
-		return fmt.Errorf("the backup is of format %d, this muster reads %d: use the version that made it, or a newer one", u.info.Format, backupFormat)
-	}
-	return nil
-}
-
-func (u *unpacking) file(h *tar.Header, r io.Reader, in io.Writer) error {
-	switch {
-	case strings.HasPrefix(h.Name, "state/"):
-		_, err := io.Copy(in, r)
-		return err
-	case h.Name == backupLastFile:
-		u.complete = true
-		return nil
-	case slices.Contains(onceInBackups, h.Name):
-		return nil
-	case h.Typeflag != tar.TypeReg || !slices.Contains(inBackups, h.Name) && h.Name != manifestName && !segmentName.MatchString(h.Name):
-		return fmt.Errorf("%w: it holds %q", ErrNotABackup, h.Name)
-	}
-	f, err := os.OpenFile(filepath.Join(u.dir, filepath.FromSlash(h.Name)), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = io.Copy(f, r)
-	if err != nil {
-		err = fmt.Errorf("%w: %s: %w", ErrNotABackup, h.Name, err)
-	}
-	return errors.Join(err, f.Sync(), f.Close())
-}

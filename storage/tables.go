@@ -12,13 +12,13 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
-	"syscall"
 
 	"github.com/dgraph-io/badger/v4"
 	"github.com/dgraph-io/badger/v4/pb"
 	"github.com/dgraph-io/badger/v4/table"
 	"google.golang.org/protobuf/proto"
 
+	"muster/internal/errno"
 	"muster/internal/files"
 )
 
@@ -52,10 +52,8 @@ func checkTables(path string) error {
 }
 
 func damagedFile(name string, reason error) error {
-	for _, cause := range []error{fs.ErrPermission, syscall.EMFILE, syscall.ENFILE, syscall.ENOMEM} {
-		if errors.Is(reason, cause) {
-			return fmt.Errorf("%s can't be read: %w; nothing is lost: remove the cause and start again", name, reason)
-		}
+	if errno.OfMachine(reason) {
+		return fmt.Errorf("%s can't be read: %w; nothing is lost: remove the cause and start again", name, reason)
 	}
 	return fmt.Errorf("%s is damaged: %w; check the disk and restore the data directory from a backup", name, reason)
 }

@@ -9,6 +9,10 @@ import (
 
 	"muster/engine"
 	"muster/engine/table"
+	"muster/internal/errno"
+	"muster/internal/fips"
+	"muster/internal/inplace"
+	"muster/internal/owner"
 	"muster/storage/journal"
 	"muster/storage/raftlog"
 )
@@ -25,21 +29,40 @@ type Found struct {
 	Core *engine.Core
 }
 
+// ErrUnchecked means that [Verify] could not do its work, which says nothing about the data.
+var ErrUnchecked = errors.New("it could not be checked")
+
 // Verify reads the whole data directory at path and checks all that a start
 // checks, without changing anything in it: pages against themselves and the
 // manifest, every journal entry, and that they add up. The error says what is
-// damaged; the findings up to there are returned with it. The state is looked at
+// damaged, unless it is [ErrUnchecked]; the findings up to there are returned with it. The state is looked at
 // in a copy, for Badger writes when it opens: the directory for temporary files
 // needs room for DATA/state.
-func Verify(path string, opt Options) (f Found, err error) {
-	d := &Dir{Path: path}
+func Verify(path string, opt Options) (Found, error) {
+	f, err := verifyDir(&Dir{Path: path}, opt)
+	if err != nil && !errors.Is(err, ErrUnchecked) && (errors.Is(err, errNewer) || errno.OfMachine(err)) {
+		err = unchecked(owner.Explain(path, err))
+	}
+	return f, err
+}
+
+func unchecked(err error) error { return fmt.Errorf("%w: %w", ErrUnchecked, err) }
+
+func verifyDir(d *Dir, opt Options) (f Found, err error) {
+	path := d.Path
+	if entriesOf(path).Pending() {
+		return f, unchecked(fmt.Errorf("%s: %w; start the server to finish it", path, inplace.ErrUnfinished))
+	}
 	if err := d.checkFormat(); err != nil {
 		return f, err
 	}
 	if err := d.take(true); err != nil {
-		return f, fmt.Errorf("data directory %s: %w", path, err)
+		return f, unchecked(fmt.Errorf("data directory %s: %w", path, err))
 	}
 	defer d.Close()
+	if err := fips.CheckDeviceProtocol(); err != nil {
+		return f, unchecked(err)
+	}
 	server, err := d.readIdentity()
 	if err != nil {
 		return f, err
@@ -57,21 +80,14 @@ func Verify(path string, opt Options) (f Found, err error) {
 		return f, err
 	}
 	opt.Core.Server, opt.Core.TokenKey, opt.Replicated = identity.Public, identity.TokenKey, d.Replicated
-	const pattern = "muster-verify-"
-	copied, err := os.MkdirTemp("", pattern)
-	if err != nil { // an image of a container may have no place for such files
-		copied, err = os.MkdirTemp(filepath.Dir(d.Path), pattern)
-	}
+	copied, err := copyState(state, filepath.Dir(filepath.Clean(path)))
 	if err != nil {
-		return f, err
+		return f, unchecked(err)
 	}
 	defer os.RemoveAll(copied)
-	if err := copyFiles(state, copied); err != nil {
-		return f, fmt.Errorf("copy of the state: %w", err)
-	}
 	memory, err := allowed(copied) // before Badger makes and removes files there
 	if err != nil {
-		return f, err
+		return f, unchecked(err)
 	}
 	pages, err := openBadger(copied, opt.Log)
 	if err != nil {
@@ -168,6 +184,24 @@ func (a *allowance) alloc(n int) []byte {
 		panic("it adds up to more than it can hold")
 	}
 	return make([]byte, n)
+}
+
+// copyState copies a state into a new temporary directory. A container may have no place for those, or a small one:
+// then the copy goes into the directory spare.
+func copyState(state, spare string) (string, error) {
+	var failures []error
+	for _, parent := range []string{os.TempDir(), spare} {
+		copied, err := os.MkdirTemp(parent, "muster-verify-")
+		if err != nil {
+			failures = append(failures, err)
+			continue
+		}
+		if err = copyFiles(state, copied); err == nil {
+			return copied, nil
+		}
+		failures = append(failures, errors.Join(err, os.RemoveAll(copied)))
+	}
+	return "", fmt.Errorf("the check needs a copy of %s: %w; set TMPDIR to a folder with room for it", state, failures[0])
 }
 
 // copyFiles copies the files of a directory, but for Badger's own lock.

@@ -91,7 +91,8 @@ func TestRestoredActivationServer(t *testing.T) {
 
 	b.must(b.StopPortal())
 	b.must(os.RemoveAll(b.Data()))
-	b.must(store.Restore(t.Context(), backup, b.Data(), api.CheckFiles, api.Restored))
+	_, err = store.Restore(t.Context(), backup, b.Data(), store.Restoring{Check: api.CheckFiles, Change: api.Restored})
+	b.must(err)
 	b.must(b.StartPortal())
 	if h := b.check("host1"); h.Up || !strings.Contains(h.Error, "add the host again") {
 		t.Fatalf("without its token, the host is %+v", h)

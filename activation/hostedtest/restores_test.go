@@ -25,10 +25,8 @@ func (b *bed) backup() (restore func()) {
 	b.must(store.Backup(b.t.Context(), b.Data(), file))
 	return func() {
 		b.must(b.StopPortal())
-		for _, suffix := range []string{"", "-wal", "-shm"} {
-			b.must(os.RemoveAll(filepath.Join(b.Data(), store.File+suffix)))
-		}
-		b.must(store.Restore(b.t.Context(), file, b.Data(), api.CheckFiles, api.Restored))
+		_, err := store.Restore(b.t.Context(), file, b.Data(), store.Restoring{Replace: true, Check: api.CheckFiles, Change: api.Restored})
+		b.must(err)
 		b.must(b.StartPortal())
 	}
 }

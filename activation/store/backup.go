@@ -9,10 +9,11 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
+	"slices"
 
 	"muster/internal/chain"
 	"muster/internal/files"
+	"muster/internal/inplace"
 	"muster/internal/owner"
 )
 
@@ -59,55 +60,74 @@ func vacuumInto(ctx context.Context, db interface {
 	return nil
 }
 
-// Restore puts a backup into a directory that has no database, when nothing is wrong with
-// it. further looks at what this package does not know, and restored changes what must not go
-// on as it was.
-func Restore(ctx context.Context, backup, dir string, further, restored func(*Tx) error) error {
-	if err := Check(ctx, backup, further); err != nil {
-		return err
+// Restoring says how a backup is restored.
+type Restoring struct {
+	Replace bool            // a database that is there is set aside, and not refused
+	Check   func(*Tx) error // looks at what this package does not know
+	Change  func(*Tx) error // changes what must not go on as it was
+}
+
+// databaseOf is a data directory as package inplace sees it. A restore replaces only the database, with the logs that
+// SQLite would replay into the backup. The key for secrets and the server's own backups stay.
+func databaseOf(dir string) inplace.Dir {
+	return inplace.Dir{Path: dir, Mark: File, Replaces: func(name string) bool {
+		return slices.Contains([]string{File, File + "-wal", File + "-shm", File + "-journal"}, name)
+	}}
+}
+
+// Restore puts a backup into a directory, when nothing is wrong with the backup. It returns the folder that has the
+// former database, "" if there was none.
+func Restore(ctx context.Context, backup, dir string, how Restoring) (before string, err error) {
+	if err := Check(ctx, backup, how.Check); err != nil {
+		return "", err
 	}
 	if err := owner.MakeDir(dir); err != nil {
-		return err
+		return "", err
 	}
 	lock, err := lockDir(dir) // a server whose database was deleted would write it again, over the backup
 	if err != nil {
-		return err
+		return "", err
 	}
 	defer lock.Close()
 	if err := owner.Hand(filepath.Join(dir, files.LockName), dir); err != nil {
-		return err
+		return "", err
 	}
-	to := filepath.Join(dir, File)
-	var there []string
-	for _, name := range []string{to, to + "-wal", to + "-shm", to + "-journal"} { // SQLite would replay a log into the backup
-		if _, err := os.Lstat(name); !errors.Is(err, fs.ErrNotExist) {
-			there = append(there, name)
-		}
+	database := databaseOf(dir)
+	there, err := database.Old()
+	if err != nil {
+		return "", err
 	}
-	if there != nil {
-		return fmt.Errorf("there is a database already, or a part of one: %s; restore into an empty directory, or move these files away", strings.Join(there, ", "))
+	if len(there) > 0 && !how.Replace {
+		return "", fmt.Errorf("there is a database already, or a part of one: %s; name a new directory, "+
+			"or say --replace; the old database is then kept", filepath.Join(dir, there[0]))
 	}
+	before, err = database.Restore(func(folder string) error { return how.copy(ctx, backup, filepath.Join(folder, File)) })
+	if err != nil {
+		return "", err
+	}
+	return before, owner.HandInside(dir) // also a secrets.key that root has copied there
+}
+
+// copy writes the database that a backup becomes.
+func (how Restoring) copy(ctx context.Context, backup, to string) error {
 	data, err := os.ReadFile(backup)
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(files.Replace(files.OS{}, to, data), owner.Hand(to, dir)); err != nil {
+	if err := files.Replace(files.OS{}, to, data); err != nil {
 		return err
 	}
 	p, err := newPool(to, "rw", 1)
-	if err == nil {
-		err = p.run(ctx, "BEGIN IMMEDIATE", func(tx *Tx) error {
-			if err := restored(tx); err != nil {
-				return err
-			}
-			return check(tx, further)
-		})
-		err = errors.Join(err, p.close())
-	}
 	if err != nil {
-		return errors.Join(err, os.Remove(to))
+		return err
 	}
-	return owner.HandInside(dir) // also a secrets.key that root has copied there
+	err = p.run(ctx, "BEGIN IMMEDIATE", func(tx *Tx) error {
+		if err := how.Change(tx); err != nil {
+			return err
+		}
+		return check(tx, how.Check)
+	})
+	return errors.Join(err, p.close())
 }
 
 // Check says what is wrong with a database file: with its pages, references, search

@@ -59,12 +59,19 @@ func Open(dir string) (s *Store, fresh bool, err error) {
 	return s, fresh, nil
 }
 
+// lockDir locks a directory, and finishes a restore that was interrupted.
 func lockDir(dir string) (files.DirLock, error) {
 	lock, err := files.LockDir(dir, false)
 	if errors.Is(err, ErrLocked) {
 		err = fmt.Errorf("%s: %w: an activation server is running on this directory; stop it first", dir, err)
 	}
-	return lock, err
+	if err != nil {
+		return nil, err
+	}
+	if err := databaseOf(dir).Finish(); err != nil {
+		return nil, errors.Join(err, lock.Close())
+	}
+	return lock, nil
 }
 
 func (s *Store) open(dir string) (fresh bool, err error) {

@@ -172,7 +172,7 @@ func TestBackup(t *testing.T) {
 		t.Errorf("over a file: %v", err)
 	}
 	restored := t.TempDir()
-	if err := Restore(t.Context(), to, restored, nothing, nothing); err != nil {
+	if _, err := Restore(t.Context(), to, restored, Restoring{Check: nothing, Change: nothing}); err != nil {
 		t.Fatal(err)
 	}
 	again := open(t, restored)
@@ -185,28 +185,28 @@ func TestBackup(t *testing.T) {
 	if err := os.Remove(filepath.Join(restored, File)); err != nil { // the server writes it again
 		t.Fatal(err)
 	}
-	if err := Restore(t.Context(), to, restored, nothing, nothing); !errors.Is(err, ErrLocked) {
+	if _, err := Restore(t.Context(), to, restored, Restoring{Check: nothing, Change: nothing}); !errors.Is(err, ErrLocked) {
 		t.Errorf("over a directory in use: %v", err)
 	}
 	if err := again.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if err := Restore(t.Context(), to, restored, nothing, nothing); err == nil || !strings.Contains(err.Error(), "there is a database already") {
+	if _, err := Restore(t.Context(), to, restored, Restoring{Check: nothing, Change: nothing}); err == nil || !strings.Contains(err.Error(), "there is a database already") {
 		t.Errorf("over a database: %v", err)
 	}
 	left := filepath.Join(t.TempDir(), File+"-wal") // of a database that was deleted alone
 	if err := os.WriteFile(left, []byte("changes"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if err := Restore(t.Context(), to, filepath.Dir(left), nothing, nothing); err == nil || !strings.Contains(err.Error(), "part of one: "+left+";") {
+	if _, err := Restore(t.Context(), to, filepath.Dir(left), Restoring{Check: nothing, Change: nothing}); err == nil || !strings.Contains(err.Error(), "part of one: "+left+";") {
 		t.Errorf("over a log that is left: %v", err)
 	}
 	broken := func(tx *Tx) error { return tx.Run("DELETE FROM audit WHERE number = 5") }
 	elsewhere := t.TempDir()
-	if err := Restore(t.Context(), to, elsewhere, nothing, broken); err == nil || !strings.Contains(err.Error(), "audit") {
+	if _, err := Restore(t.Context(), to, elsewhere, Restoring{Check: nothing, Change: broken}); err == nil || !strings.Contains(err.Error(), "audit") {
 		t.Errorf("a restore that breaks the audit: %v", err)
 	}
-	if err := Restore(t.Context(), to, elsewhere, nothing, nothing); err != nil {
+	if _, err := Restore(t.Context(), to, elsewhere, Restoring{Check: nothing, Change: nothing}); err != nil {
 		t.Errorf("after a restore that failed: %v", err)
 	}
 }

@@ -22,6 +22,7 @@ import (
 	"muster/activation/command"
 	"muster/activation/signer"
 	"muster/activation/store"
+	"muster/internal/inplace"
 	"muster/internal/input"
 	"muster/internal/owner"
 	"muster/internal/remote"
@@ -215,16 +216,24 @@ To encrypt the file for transport, use a tool such as age.`,
 
 func (p *program) restore() *cobra.Command {
 	var data string
+	how := store.Restoring{Check: api.CheckFiles, Change: api.Restored}
 	c := &cobra.Command{
 		Use:   "restore FILE",
 		Short: "Restore an activation server from a backup, after checking it",
-		Long: `restore checks a backup: its pages, the chains of its logs, and the signature of every license file. If nothing is wrong, it becomes the data of a new directory.
+		Long: `restore checks a backup: its pages, the chains of its logs, and the signature of every license file. If nothing is wrong, it becomes the database of the data directory.
 
-Your customers' activation codes keep working. They can't be shown again after a restore, unless you put a copy of secrets.key from the old directory into the new one; you can replace them one by one.`,
+Your customers' activation codes keep working. To show them again, the server needs the file secrets.key, which --replace leaves in place. Copy it into a new directory; without it, you can replace the codes one by one.`,
 		Args: cobra.ExactArgs(1),
 		RunE: p.operation(func(args []string) error {
-			if err := store.Restore(context.Background(), args[0], data, api.CheckFiles, api.Restored); err != nil {
+			before, err := store.Restore(context.Background(), args[0], data, how)
+			if errors.Is(err, inplace.ErrUnfinished) {
+				return err
+			}
+			if err != nil {
 				return fmt.Errorf("nothing was restored: %w", owner.Explain(data, err))
+			}
+			if before != "" {
+				fmt.Fprintf(p.stdout, "the old database is in %s now\n", before)
 			}
 			start, err := command.Service().Adopt(data)
 			if err != nil {
@@ -234,6 +243,7 @@ Your customers' activation codes keep working. They can't be shown again after a
 			return nil
 		}),
 	}
-	c.Flags().StringVar(&data, "data", command.DataDefault, "new data directory")
+	c.Flags().StringVar(&data, "data", command.DataDefault, "data directory")
+	c.Flags().BoolVar(&how.Replace, "replace", false, "replace an existing database; the old one is kept in DIR/before-restore")
 	return c
 }

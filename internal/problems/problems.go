@@ -21,7 +21,7 @@ const (
 	HardwareChanged Kind = "hardware-changed"
 	DiskLow         Kind = "disk-low"
 	Checkpoint      Kind = "checkpoint"
-	DataDirectory   Kind = "data-directory" // its files can't be read or written
+	DataDirectory   Kind = "data-directory" // its files can't be read or written, or a restore has discarded it
 	Backup          Kind = "backup"
 	Clock           Kind = "clock"
 	Certificate     Kind = "certificate"

@@ -2,6 +2,7 @@ package remedies
 
 import (
 	"encoding/json"
+	"errors"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -13,6 +14,7 @@ import (
 
 	"muster/activation/hostedtest"
 	"muster/admin"
+	"muster/cmd/muster/program"
 	"muster/internal/backups"
 	"muster/internal/certificate"
 	"muster/internal/freeport"
@@ -61,6 +63,13 @@ var problemRows = []row{{
 	name: "nearly full disk", problem: problems.DiskLow, alarm: "MusterDiskLow",
 	given:  all(webhook(http.StatusOK), freeSpace(1<<30), eventually(shows("alerts log", "delivered"))),
 	manual: remedies{"free space": freeSpace(1 << 41)},
+}, {
+	name: "discarded data", problem: problems.DataDirectory, alarm: "MusterProblem", says: "uses the discarded data",
+	given: all(restoreIntoFolder, reboot),
+	advice: remedies{
+		"set data":              restartServer(func(c *server.Config) { c.Data = filepath.Join(c.Data, "restored") }),
+		"move that folder away": func(s *scene) error { return os.RemoveAll(s.dataFile("restored")) },
+	},
 }, {
 	name: "failed backup", problem: problems.Backup, alarm: "MusterBackupFails", given: backupsFail,
 	manual: remedies{"muster backups list": all(unblockBackups, muster("backups now"))},
@@ -174,6 +183,17 @@ func webhook(status int) step {
 }
 
 func (s *scene) dataFile(name string) string { return filepath.Join(s.server.Config.Data, name) }
+
+// restoreIntoFolder restores as the manual of 1.1.0 did for a volume.
+func restoreIntoFolder(s *scene) error {
+	s.names["BACKUP"] = filepath.Join(s.t.TempDir(), "backup")
+	s.must(muster("backup BACKUP")(s))
+	var said strings.Builder
+	if program.Run(s.t.Context(), []string{"restore", s.names["BACKUP"], "--data", s.dataFile("restored")}, &said, &said) != program.ExitOK {
+		return errors.New(said.String())
+	}
+	return nil
+}
 
 func blockBackups(s *scene) error { return os.WriteFile(s.dataFile(backups.DefaultFolder), nil, 0o600) }
 

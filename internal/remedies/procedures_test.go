@@ -10,10 +10,11 @@ import (
 // The manual's procedures, with each service under its own user and the commands under sudo.
 
 var (
-	moveData      = asPrinted("OPERATING", "### Move the data directory")
-	restoreOnDisk = asPrinted("OPERATING", "### Restore onto a mounted disk")
-	newDisk       = all(stopService, sudo("mount -t tmpfs -o mode=755 tmpfs /var/lib/muster"))
-	linkedData    = all(moveData, stopService, sudo("mv /srv/muster /srv/disk; ln -s disk /srv/muster"), startService)
+	moveData   = asPrinted("OPERATING", "### Move the data directory")
+	newDisk    = all(stopService, sudo("mount -t tmpfs -o mode=755 tmpfs /var/lib/muster"))
+	linkedData = all(moveData, stopService, sudo("mv /srv/muster /srv/disk; ln -s disk /srv/muster"), startService)
+	// restoreInside is how the manual of 1.1.0 restored onto a mounted disk.
+	restoreInside = all(stopService, sudo("muster restore "+tuesday+" --data "+data+"restored"))
 	restoreMoved  = asPrinted("OPERATING", "### Restore\n", "/var/lib/muster", "/srv/muster")
 )
 
@@ -21,14 +22,24 @@ var procedures = map[string]step{
 	"restore, twice": all(inUse, use, restore, said("systemctl start muster"), countsOn(1),
 		refused(restore), sudo("rm -r /var/lib/muster.before-restore"), restore, countsOn(1)),
 	"restore of a lost directory": all(inUse, stopService, sudo("rm -r /var/lib/muster"), restore, countsOn(1)),
-	"restore onto a new disk": all(inUse, newDisk, refused(restore), said("/var/lib/muster/restored"),
-		restoreOnDisk, said(`set "data: /var/lib/muster/restored" in /etc/muster/muster.yaml`), countsOn(1)),
+	"restore onto a new disk, and twice more": all(inUse, newDisk, restore, countsOn(1), restore, countsOn(1), restore,
+		said("is in /var/lib/muster/before-restore/2 now"), sudo("ls "+data+"backups/*.tar.zst"), countsOn(1)),
+	"restore into a folder of a new disk": all(inUse, newDisk, restoreInside,
+		said(`set "data: /var/lib/muster/restored" in /etc/muster/muster.yaml`),
+		withoutSetting("data"), setting("data: "+data+"restored"), startService, countsOn(1)),
+	"start on discarded data, and keep it": all(inUse, stopService, sudo("mount --bind "+data+" "+data), startService, use,
+		restoreInside, startService, prints("muster status 2>&1", "uses the discarded data"), sudo("rm "+tuesday+"; muster backup "+tuesday),
+		restore, said("that includes "+data+"restored"), refused(sudo("muster status 2>&1 | grep discarded")), countsOn(2)),
 	"restore through a link": all(inUse, linkedData, use, restoreMoved,
 		sudo("test -L /srv/muster -a -d /srv/disk.before-restore"), countsOn(1)),
 	"restore through the service's own link": all(inUse, sudo("runuser -u muster -- ln -s /etc/new "+data+"restored"),
-		refused(restoreOnDisk), said("another user's link"), sudo("test ! -e /etc/new"), startService, countsOn(1)),
+		refused(restoreInside), said("another user's link"), sudo("test ! -e /etc/new"), startService, countsOn(1)),
 	"restore with the journal on its own disk": all(inUse, stopService, sudo("mount -t tmpfs tmpfs /var/lib/muster/journal"),
 		refused(restore), said("unmount it"), sudo("umount /var/lib/muster/journal"), restore, countsOn(1)),
+	"verify without room or rights": all(inUse, stopService,
+		refused(sudo("TMPDIR=/missing runuser -u muster -- muster verify "+data)), said("could not be checked"), said("set TMPDIR"),
+		prints("TMPDIR=/tmp runuser -u muster -- muster verify "+data, "intact"), sudo("chown root "+data+"journal/*"),
+		refused(sudo("runuser -u muster -- muster verify "+data)), said("could not be checked"), said("chown -R")),
 	"move the data": all(inUse, moveData, countsOn(1),
 		restore, said("the service uses /srv/muster"), restoreMoved, countsOn(1)),
 	"serve as root once": all(inUse, stopService, otherServer(data+" --admin-tls"), use, stopOtherServer,
@@ -90,8 +101,9 @@ func TestUpgradeAndBack(t *testing.T) {
 
 	restartVendor := sudo("systemctl restart muster-vendor")
 	emptyScene(t).take("the activation server", all(selling(old), replacePrograms(today), restartVendor, vendorBackup,
-		replacePrograms(old), refused(restartVendor),
-		asPrinted("ACTIVATION", "### Restore the", "/backups/activation.db", "/var/lib/muster-vendor/format-5.backup"),
+		replacePrograms(old), refused(restartVendor), replacePrograms(today),
+		asPrinted("ACTIVATION", "### Restore the", "/backups/activation.db", "/var/lib/muster-vendor/format-5.backup",
+			"systemctl start muster-vendor", ""), replacePrograms(old), restartVendor,
 		sudo("muster-vendor entitlement show 1001"), replacePrograms(today), restartVendor, sellsOn))
 }
 

@@ -101,10 +101,8 @@ func (v *vendor) backUp() (restore func()) {
 	check(store.Backup(context.Background(), v.dir, backup))
 	return func() {
 		check(v.activation.Store.Close())
-		for _, path := range must(filepath.Glob(filepath.Join(v.dir, store.File+"*"))) {
-			check(os.Remove(path))
-		}
-		check(store.Restore(context.Background(), backup, v.dir, api.CheckFiles, api.Restored))
+		how := store.Restoring{Replace: true, Check: api.CheckFiles, Change: api.Restored}
+		check(os.RemoveAll(must(store.Restore(context.Background(), backup, v.dir, how))))
 		check(os.Remove(backup))
 		v.open()
 	}

@@ -16,6 +16,7 @@ import (
 
 	"muster/engine"
 	"muster/internal/backups"
+	"muster/internal/inplace"
 	"muster/internal/input"
 	"muster/internal/owner"
 	"muster/internal/remote"
@@ -45,7 +46,8 @@ func restoreCommand() *cobra.Command {
 	cmd.Flags().StringVar(&data, "data", server.DataDefault, "data directory to create (MUSTER_DATA)")
 	cmd.Flags().StringVar(&identity, "identity", "", "file with the age identity that opens the backup (default: the command asks for a passphrase)")
 	cmd.Flags().StringVar(&reason, "reason", "", "why you restore it; the audit and the usage statements for the vendor show this")
-	cmd.Flags().BoolVar(&replace, "replace", false, "replace an existing data directory; the old one is kept as DIR.before-restore")
+	cmd.Flags().BoolVar(&replace, "replace", false, "replace an existing data directory; the old one is kept as DIR.before-restore, "+
+		"or on a mount point in DIR/before-restore")
 	return cmd
 }
 
@@ -66,7 +68,7 @@ func restore(cmd *cobra.Command, file, identity, data string, replace bool, opt 
 		return fmt.Errorf("nothing was restored: %s: %w", file, err)
 	}
 	before, err := storage.Restore(plain, data, replace, opt, func(unpacked string) error { return verify(out, unpacked, opt) })
-	if errors.Is(err, storage.ErrLocked) {
+	if errors.Is(err, storage.ErrLocked) || errors.Is(err, inplace.ErrUnfinished) {
 		return err
 	}
 	if err != nil {
@@ -93,6 +95,10 @@ func showReplaced(out io.Writer, data, before string) {
 	fmt.Fprintf(out, "the old content of %s is in %s now\n", data, before)
 	if folder := filepath.Join(before, backups.DefaultFolder); remote.Exists(folder) {
 		fmt.Fprintf(out, "the server's backups are in %s; move them before you remove that directory\n", folder)
+	}
+	if inner := storage.RestoredInside(before); inner != "" {
+		fmt.Fprintf(out, "that includes %s: if the server's settings name it, as MUSTER_DATA may, remove that setting\n",
+			filepath.Join(data, filepath.Base(inner)))
 	}
 	entries, _ := os.ReadDir(before) // it was read a moment ago
 	for _, e := range entries {
@@ -175,7 +181,7 @@ func verify(w io.Writer, path string, opt storage.Options) error {
 	if errors.Is(err, storage.ErrLocked) {
 		return fmt.Errorf("%w; or take a backup, and restore it into a new directory: that checks it too", err)
 	}
-	if errors.Is(err, fs.ErrNotExist) && found.Journal.Segments == 0 && found.Pages == 0 {
+	if errors.Is(err, storage.ErrUnchecked) || errors.Is(err, fs.ErrNotExist) && found.Journal.Segments == 0 && found.Pages == 0 {
 		return err
 	}
 	t := &table{tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)}

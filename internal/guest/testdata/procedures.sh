@@ -3,7 +3,7 @@
 # The file "uses" has the count that the server must show.
 set -Eeuo pipefail
 [ -x /usr/local/sbin/serial-shell ] || { echo 'this script is only for the guest: run "make guest"'; exit 2; }
-spare_disk=/dev/nvme0n3 settings=/etc/muster/muster.yaml
+spare_disk=/dev/nvme0n3
 trap 'echo "line $LINENO failed: $BASH_COMMAND" >&2' ERR
 trap '[ $? = 0 ] || sudo journalctl --no-pager --lines 40 --unit muster --unit muster-vendor' EXIT
 
@@ -138,7 +138,7 @@ restore_onto_disk() {
   sudo cp -a /var/lib/muster/. /mnt
   sudo umount /mnt
   sudo mount $spare_disk /var/lib/muster
-  block OPERATING.md 'Restore onto a mounted disk' | as_root
+  block OPERATING.md 'Restore$' | as_root
   cp uses-tuesday uses
   count_and_back_up
   return_to_system_disk
@@ -148,7 +148,6 @@ restore_onto_disk() {
 return_to_system_disk() {
   sudo systemctl stop muster
   sudo umount /var/lib/muster
-  sudo sed -i 's|^data:.*|data: /var/lib/muster|' $settings
 }
 
 move_data() {
