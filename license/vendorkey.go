@@ -11,6 +11,7 @@ import (
 	"io"
 	"log/slog"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -63,9 +64,15 @@ func (k PublicKey) MarshalText() ([]byte, error) {
 		"\nPublicKey: " + base64.StdEncoding.EncodeToString(k.Key) + "\n"), nil
 }
 
+// keyFileName matches what a developer passes by mistake in place of a key's text.
+var keyFileName = regexp.MustCompile(`^.+\.(pub|key|pem|txt)\s*$`)
+
 // ParsePublicKey reads the form of MarshalText, and checks that the key id is that of the key.
 func ParsePublicKey(text []byte) (PublicKey, error) {
 	lines, bad := splitKeyFile(text, publicKeyTitle, publicKeyFields)
+	if bad != nil && keyFileName.Match(text) {
+		return PublicKey{}, fault(Syntax, "", "this is a file name; pass the text of the file that ends in .key.pub")
+	}
 	if bad != nil {
 		return PublicKey{}, bad
 	}

@@ -191,6 +191,19 @@ func TestStartDefaults(t *testing.T) {
 	}
 }
 
+func TestFileNameAsVendorKey(t *testing.T) {
+	for text, want := range map[string]string{
+		"acme.key.pub":            "pass the text of the file",
+		"/etc/my app/vendor.pub":  "pass the text of the file",
+		`C:\keys\acme.txt`:        "pass the text of the file",
+		"Dear Sir,\nsee acme.pub": "choose the right key file",
+	} {
+		if _, err := spool.VendorKeys(text); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: %v, want %q in it", text, err, want)
+		}
+	}
+}
+
 func TestVendorKeyAsOneWord(t *testing.T) {
 	s := must(testserver.Start())
 	defer s.Close()

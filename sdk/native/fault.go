@@ -48,7 +48,7 @@ var remedies = map[Code]string{
 	NotUTF8:          "convert the text to UTF-8",
 	BadLicenseKey:    "copy the license key again as a whole, or ask the operator for a new one",
 	NewerLicenseKey:  "update the application",
-	BadVendorKey:     "build the application with the vendor's public key file, whose name ends in .key.pub",
+	BadVendorKey:     "pass the text of the vendor's public key file, whose name ends in .key.pub",
 	UnknownVendorKey: "build the application with the vendor key that signed the license",
 	NotGenuine:       "ask the vendor; the license server may have been tampered with",
 	BadCode:          sentences.CodeMissingRemedy,

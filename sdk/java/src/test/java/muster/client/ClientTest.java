@@ -51,6 +51,12 @@ class ClientTest extends WithServer {
   }
 
   @Test
+  void fileNameAsVendorKey() {
+    MusterException error = refused(Code.BAD_VENDOR_KEY, () -> Client.open(server.reader(home).vendorKey("acme.key.pub")));
+    assertTrue(error.getMessage().contains("pass the text of"), error.getMessage());
+  }
+
+  @Test
   void application() {
     for (int run = 0; run < 2; run++) {
       try (Client client = Client.open(server.reader(home))) {

@@ -80,7 +80,7 @@ public final class Faults {
       case BAD_LICENSE_KEY: return "copy the license key again as a whole, or ask the operator for a new one";
       case NEWER_LICENSE_KEY: return "update the application";
       case BAD_VENDOR_KEY:
-        return "build the application with the vendor's public key file, whose name ends in .key.pub";
+        return "pass the text of the vendor's public key file, whose name ends in .key.pub";
       case UNKNOWN_VENDOR_KEY: return "build the application with the vendor key that signed the license";
       case NOT_GENUINE: return "ask the vendor; the license server may have been tampered with";
       case BAD_DIRECTORY: return "give a directory on a local disk that this user may write to, or set XDG_STATE_HOME";
