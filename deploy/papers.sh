@@ -10,7 +10,8 @@ cp -r deploy "$out/"
 rm -r "$out"/deploy/{packages,windows,Dockerfile,*.sh}
 deploy/notices.sh >"$out/third-party.txt"
 
-# The README's section "Try it" is for a clone. An archive has no Makefile.
+# The README's section "Try it" is for a clone, and so are its commands that build. An archive has no Makefile and no
+# sources, and its programs lie beside the README.
 {
   sed '/^## Try it/q' README.md
   cat <<END
@@ -24,9 +25,15 @@ $muster demo
 Open the link in the line \`portal\`. You see a company with three months of history, and its devices at work. Ctrl-C ends the demo.
 With \`--vendor\`, it also shows the vendor's activation server.
 
-To run muster as a service, [install it](docs/INSTALL.md).
-
 END
-  sed '1,/^## Try it/d' README.md | sed -n '/^\[<img/,$p'
+  sed -n '/^\[<img/,$p' README.md | sed -E '
+    s/^Build the programs, make /Make /
+    /^\$ make build$/d
+    /^\$ /,/^```$/s|bin/muster|./muster|g
+    s/\[build a package\]\([^)]*\) and //
+    /^Save this as `main.go`/,/^## /{
+      /^## /!d
+      i [The tutorial](docs/tutorials/developer.md#go) builds such a program with the Go SDK of a release.\n
+    }'
 } >"$out/README.md"
 deploy/links.sh "$out"

@@ -56,12 +56,12 @@ func checkFiles(t *testing.T, dist, version string) {
 	}
 }
 
-// followReadme runs the commands of an archive's README.
+// followReadme runs the demo of an archive's README. TestReadmeOfArchive in internal/e2e runs its other commands.
 func followReadme(t *testing.T, archive string) {
 	readme := readText(t, filepath.Join(archive, "README.md"))
-	blocks := strings.Split(regexp.MustCompile("(?s)```go\n.*?```").ReplaceAllString(readme, ""), "```")
-	if len(blocks) != 3 || strings.Contains(readme, "`make ") {
-		t.Fatalf("want one block of commands, and none that needs a Makefile:\n%s", readme)
+	blocks := strings.Split(readme, "```")
+	if len(blocks) < 3 || strings.Contains(readme, "`make ") {
+		t.Fatalf("want a block of commands, and none that needs a Makefile:\n%s", readme)
 	}
 	demo := `cd "$A" && ` + strings.TrimSpace(blocks[1])
 	shell(t, demo+` --duration 1s | grep "both sides agree"`, "A="+archive)

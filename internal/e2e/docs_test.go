@@ -76,6 +76,7 @@ func (r *reader) follow(name, text string) {
 		r.t.Errorf("%s has no command", name)
 	}
 	for _, block := range consoles(text) {
+		block = strings.ReplaceAll(block, "\\\n", "") // a command that goes on in the next line
 		for _, step := range strings.Split("\n"+block, "\n$ ")[1:] {
 			command, want, _ := strings.Cut(step, "\n")
 			if question, rest, asks := strings.Cut(want, "\nTrust this vendor and continue? [y/N] y\n"); asks {
@@ -135,6 +136,8 @@ func alike(text string) string {
 	return strings.Join(strings.Fields(variesText.ReplaceAllString(text, "#")), " ")
 }
 
+var serveCommand = regexp.MustCompile(`^(bin/|\./)?muster serve `)
+
 // run types a command; a server goes on in the background.
 func (r *reader) run(command string) string {
 	command = strings.NewReplacer(
@@ -151,7 +154,7 @@ func (r *reader) run(command string) string {
 		shell.Args[2] = "muster-vendor serve --listen " + freeport.Must(r.t) + " --customers " + r.customers + " " + vendor
 		return r.serve(shell)
 	}
-	if strings.HasPrefix(command, "muster serve ") {
+	if serveCommand.MatchString(command) {
 		return r.serve(shell)
 	}
 	out, err := shell.CombinedOutput()

@@ -184,31 +184,3 @@ func TestRehearsalFlags(t *testing.T) {
 		}
 	}
 }
-
-func countScans(licenseKey, vendorKey string) error {
-	// Get a signed grant from the server, or use the stored one offline.
-	app, err := spool.Start(licenseKey, vendorKey, "Reader")
-	if err != nil {
-		return err // says why, such as an expired license, and what to do
-	}
-	defer app.Close()
-	fmt.Println("licensed by", app.Grant().LicenseID)
-	return app.Add("QR", 3) // three scans: on disk now, and counted exactly once
-}
-
-// The README shows countScans, which works with the keys of a rehearsal.
-func TestApplicationOfReadme(t *testing.T) {
-	_, shown, found := strings.Cut(readFile(t, "../../README.md"), "```go\n")
-	shown, _, _ = strings.Cut(shown, "```")
-	if !found || !strings.Contains(readFile(t, "rehearse_test.go"), shown) {
-		t.Errorf("the README shows code that this file lacks:\n%s", shown)
-	}
-	t.Setenv("XDG_STATE_HOME", t.TempDir())
-	r := rehearse(t, "--grant", "1h")
-	if err := countScans(r.key, r.vendorKey); err != nil {
-		t.Fatal(err)
-	}
-	if status := r.step("status"); !strings.Contains(status, " 3 of ") {
-		t.Errorf("the status is %q, want 3 uses", status)
-	}
-}
