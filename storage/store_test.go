@@ -9,6 +9,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -274,7 +275,7 @@ func TestIdentity(t *testing.T) { // [SRV-1] [SRV-2]
 		return id
 	}
 	first := load(here)
-	if mode := must(os.Stat(filepath.Join(path, "identity.json"))).Mode().Perm(); mode != 0o600 {
+	if mode := must(os.Stat(filepath.Join(path, "identity.json"))).Mode().Perm(); mode != 0o600 && runtime.GOOS != "windows" {
 		t.Errorf("identity.json has mode %o", mode)
 	}
 	newCard := here

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -165,7 +166,7 @@ func TestBackup(t *testing.T) {
 	if err := Backup(t.Context(), dir, to); err != nil {
 		t.Fatal(err)
 	}
-	if info, err := os.Stat(to); err != nil || info.Mode().Perm() != 0o600 {
+	if info, err := os.Stat(to); err != nil || info.Mode().Perm() != 0o600 && runtime.GOOS != "windows" {
 		t.Errorf("%v, %v", info, err)
 	}
 	if err := Backup(t.Context(), dir, to); err == nil || !strings.Contains(err.Error(), "exists already") {
@@ -182,7 +183,8 @@ func TestBackup(t *testing.T) {
 	if opened, err := s.Open(sealed); err != nil || string(opened) != "a code" {
 		t.Errorf("%q, %v", opened, err)
 	}
-	if err := os.Remove(filepath.Join(restored, File)); err != nil { // the server writes it again
+	// The server writes it again. Windows removes no open file.
+	if err := os.Remove(filepath.Join(restored, File)); err != nil && runtime.GOOS != "windows" {
 		t.Fatal(err)
 	}
 	if _, err := Restore(t.Context(), to, restored, Restoring{Check: nothing, Change: nothing}); !errors.Is(err, ErrLocked) {

@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"sync"
 	"testing"
 	"time"
@@ -26,7 +27,7 @@ func built(t *testing.T) string {
 		if buildDir, buildErr = os.MkdirTemp("", "muster-test"); buildErr != nil {
 			return
 		}
-		build := exec.Command("go", "build", "-o", filepath.Join(buildDir, "muster"), "muster/cmd/muster")
+		build := exec.Command("go", "build", "-o", buildDir+"/", "muster/cmd/muster")
 		build.Env = proof.BuildEnv()
 		if out, err := build.CombinedOutput(); err != nil {
 			buildErr = fmt.Errorf("go build: %w\n%s", err, out)
@@ -34,6 +35,9 @@ func built(t *testing.T) string {
 	})
 	if buildErr != nil {
 		t.Fatal(buildErr)
+	}
+	if runtime.GOOS == "windows" {
+		return filepath.Join(buildDir, "muster.exe")
 	}
 	return filepath.Join(buildDir, "muster")
 }

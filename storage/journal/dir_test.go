@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"runtime"
 	"testing"
 	"time"
 
@@ -36,7 +37,8 @@ func TestDir(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if info, err := os.Stat(last); err != nil || info.Mode().Perm()&0o077 != 0 || info.Size() != smallSegment {
+	hasModes := runtime.GOOS != "windows"
+	if info, err := os.Stat(last); err != nil || hasModes && info.Mode().Perm()&0o077 != 0 || info.Size() != smallSegment {
 		t.Fatalf("%v, %v: want a file for its owner only, of full size", info, err)
 	}
 	raw[4096+512+100] ^= 1
