@@ -36,16 +36,9 @@ jobs:
           init-shell: none
       - run: .ci/run
 
-  other:
-    strategy:
-      fail-fast: false
-      matrix:
-        os: [macos-15, windows-2025]
-    runs-on: ${{ matrix.os }}
+  macos:
+    runs-on: macos-15
     timeout-minutes: 60
-    defaults:
-      run:
-        shell: bash
     steps:
       - uses: actions/checkout@v5
         with:
@@ -60,10 +53,26 @@ jobs:
         with:
           distribution: temurin
           java-version: 17
-      - if: runner.os == 'Windows'
-        run: choco install make --no-progress
       - run: make test SLOW=run
       - if: ${{ !cancelled() }}
         run: go run ./sdk/conformance --sdk go,java,typescript
         env:
           SDKS: required
+
+  windows:
+    runs-on: windows-2025
+    timeout-minutes: 30
+    defaults:
+      run:
+        shell: bash
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-go@v6
+        with:
+          go-version-file: go.mod
+      # Only tests that pass under Wine: TestWindows in internal/e2e reads this step, and runs it there.
+      # Go can't open a UDP socket in Wine, which the skipped test needs.
+      - name: tests that pass under Wine
+        run: >-
+          go test -short -skip '^TestPriorityLastsUntilTheAnswers$'
+          muster/internal/machine muster/internal/private muster/engine/front

@@ -2,7 +2,6 @@ package e2e
 
 import (
 	"bytes"
-	"context"
 	"crypto/rand"
 	"errors"
 	"fmt"
@@ -131,7 +130,7 @@ func (w *wine) stayOn() {
 func TestWindows(t *testing.T) {
 	proof.Long(t)
 	w := newWine(t)
-	t.Run("rooms", w.testRooms)
+	t.Run("packages", w.testPackages)
 	t.Run("service", w.testService)
 	t.Run("installer", w.testInstaller)
 	t.Run("kill -9", w.testKillNine) // the last: it ends all that runs in Wine
@@ -217,11 +216,14 @@ func (w *wine) testInstaller(t *testing.T) {
 	}
 }
 
-// testRooms runs the tests of rooms that are different on Windows.
-func (w *wine) testRooms(t *testing.T) {
-	cmd := exec.CommandContext(context.Background(), "go", "test", "-short", "-exec", "wine",
-		"-skip", "^TestPriorityLastsUntilTheAnswers$", // Go can't open a UDP socket in Wine
-		"muster/internal/machine", "muster/internal/private", "muster/engine/front")
+// testPackages runs the tests of the hosted CI's job for Windows.
+func (w *wine) testPackages(t *testing.T) {
+	step := regexp.MustCompile(`name: tests that pass under Wine\n +run: >-\n +go test((?:.+\n)+)`).
+		FindStringSubmatch(readFile(t, "../../.github/workflows/ci.yml"))
+	if step == nil {
+		t.Fatal(`ci.yml has no step "tests that pass under Wine" that runs "go test"`)
+	}
+	cmd := exec.Command("sh", "-c", "go test -exec wine "+strings.Join(strings.Fields(step[1]), " "))
 	cmd.Env = append(os.Environ(), "GOOS=windows", "CGO_ENABLED=0")
 	out, err := cmd.CombinedOutput()
 	if err != nil || bytes.Contains(out, []byte("[no tests to run]")) {
