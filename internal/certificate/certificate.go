@@ -65,6 +65,9 @@ func (c Config) TLS() (*tls.Config, string, error) {
 		if err := kept.own.renew(time.Unix(0, c.Now())); err != nil {
 			return nil, "", fmt.Errorf("certificate of %s: %w", c.Port, err)
 		}
+		if err := kept.own.noteHosts(); err != nil {
+			return nil, "", fmt.Errorf("certificate of %s: %w", c.Port, err)
+		}
 	}
 	secure := &tls.Config{GetCertificate: kept.get, MinVersion: tls.VersionTLS12, NextProtos: []string{"h2", "http/1.1"}}
 	err := kept.open()
@@ -245,7 +248,7 @@ type ownCertificate struct {
 	addresses []net.IP // further ones
 }
 
-// renew makes the certificate if there is none, or if it is over at a time. Not before:
+// renew makes the certificate if there is none, if it is over at a time, or for a new host. Not before:
 // clients trust copies of it.
 func (o *ownCertificate) renew(now time.Time) error {
 	pair, err := load(o.cert, o.key)
@@ -259,8 +262,8 @@ func (o *ownCertificate) renew(now time.Time) error {
 	if err != nil {
 		return fmt.Errorf("%w; remove %s and %s to have new ones made", err, o.cert, o.key)
 	}
-	if !isOver(pair.Leaf, now) {
-		return nil
+	if gained, err := o.gainedHost(pair.Leaf); !gained && !isOver(pair.Leaf, now) {
+		return err
 	}
 	return o.make(pair.PrivateKey.(crypto.Signer), now) // as all keys that a certificate can have
 }
@@ -288,7 +291,7 @@ func (o *ownCertificate) formerKey() (crypto.Signer, error) {
 func isOver(leaf *x509.Certificate, now time.Time) bool { return !now.Before(leaf.NotAfter) }
 
 // Renew replaces a certificate that a server made for itself before it ends, for the same
-// names and with the same key, and returns the fingerprint of the new one. A server that
+// names and those of the server's last start, with the same key, and returns the fingerprint of the new one. A server that
 // runs uses it within seconds.
 func Renew(cert, key string, now time.Time) (string, error) {
 	pair, err := load(cert, key)
@@ -299,7 +302,11 @@ func Renew(cert, key string, now time.Time) (string, error) {
 	if old.Issuer.CommonName != ownName || old.CheckSignature(old.SignatureAlgorithm, old.RawTBSCertificate, old.Signature) != nil {
 		return "", fmt.Errorf("%s is not a certificate that the server made for itself; renew it where it comes from", cert)
 	}
-	own := &ownCertificate{cert: cert, key: key, hosts: old.DNSNames, addresses: old.IPAddresses}
+	hosts, _, err := lastHosts(cert)
+	if err != nil {
+		return "", err
+	}
+	own := &ownCertificate{cert: cert, key: key, hosts: append(hosts, old.DNSNames...), addresses: old.IPAddresses}
 	next, err := own.issue(pair.PrivateKey.(crypto.Signer), now)
 	if err == nil {
 		err = overwrite(cert, next)
@@ -359,23 +366,19 @@ func (o *ownCertificate) issue(key crypto.Signer, now time.Time) ([]byte, error)
 	template := &x509.Certificate{
 		SerialNumber: serial, Subject: pkix.Name{CommonName: ownName}, NotBefore: now.Add(-time.Hour), NotAfter: now.Add(ownLife),
 		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}, BasicConstraintsValid: true,
-		DNSNames: dnsNames(append([]string{"localhost", machine}, o.hosts...)), IPAddresses: append(ownAddresses(o.listen), o.addresses...),
+		IPAddresses: append(ownAddresses(o.listen), o.addresses...),
+	}
+	for _, host := range certifiable(append([]string{"localhost", machine}, o.hosts...)) {
+		if ip := net.ParseIP(host); ip != nil {
+			template.IPAddresses = append(template.IPAddresses, ip)
+		} else {
+			template.DNSNames = append(template.DNSNames, host)
+		}
 	}
 	slices.SortFunc(template.IPAddresses, func(a, b net.IP) int { return bytes.Compare(a.To16(), b.To16()) })
 	template.IPAddresses = slices.CompactFunc(template.IPAddresses, net.IP.Equal)
 	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), err
-}
-
-// dnsNames are the names for a certificate. Hosts that it can't name are left out.
-func dnsNames(hosts []string) (list []string) {
-	for _, host := range hosts {
-		if name := input.HostName(host); name != "" {
-			list = append(list, name)
-		}
-	}
-	slices.Sort(list)
-	return slices.Compact(list)
 }
 
 // ownAddresses are loopback, where the API listens, and this machine's addresses.

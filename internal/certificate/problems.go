@@ -2,6 +2,7 @@ package certificate
 
 import (
 	"crypto/tls"
+	"strings"
 	"time"
 
 	"muster/internal/problems"
@@ -27,6 +28,8 @@ func (c *certificate) problems() []problems.Lasting {
 		p.Text, p.Advice = p.Text+" was changed, and can't be read", c.renewal()
 	case c.endsSoon(now):
 		p.Text, p.Advice = p.Text+" ends on "+c.loaded.Leaf.NotAfter.UTC().Format(time.DateOnly), c.renewal()
+	case c.own != nil && len(c.own.lacking(c.loaded.Leaf)) > 0:
+		p.Text, p.Advice = p.Text+" is not valid for "+strings.Join(c.own.lacking(c.loaded.Leaf), ", "), c.renewal()
 	default:
 		return nil
 	}
