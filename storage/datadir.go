@@ -72,6 +72,12 @@ func OpenDir(path string) (*Dir, error) {
 	return d, nil
 }
 
+// HasJournal says whether a server has run in a directory.
+func HasJournal(path string) bool {
+	segments, _ := filesWith(filepath.Join(path, "journal"), ".log") // a start reports what can't be read
+	return len(segments) > 0
+}
+
 // take locks the directory for this process, or with others that only read it.
 func (d *Dir) take(shared bool) error {
 	lock, err := files.LockDir(d.Path, shared)

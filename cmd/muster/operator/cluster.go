@@ -160,13 +160,18 @@ func (a *connection) clusterJoinCommand() *cobra.Command {
 	cmd.Flags().BoolVar(&witness, "witness", false, "join as a witness: a small third machine that votes and serves no devices")
 	cmd.Flags().BoolVar(&standby, "standby", false, "this node is the standby of a single main, and serves when it is promoted")
 	cmd.MarkFlagsMutuallyExclusive("witness", "standby")
-	cmd.Flags().StringVar(&from.file, "invitation-file", "", "file with the invitation, for starts without an operator: a data directory that belongs to a node already stays as it is")
+	cmd.Flags().StringVar(&from.file, "invitation-file", "", "file with the invitation, or with the word first for the node that begins "+
+		"a cluster; for starts without an operator: a data directory that belongs to a node already stays as it is")
 	cmd.Flags().StringVar(&from.first, "first", "", "with --invitation-file: name of the node that begins the cluster, and so needs no invitation")
 	return cmd
 }
 
 // invitationMax bounds a file with an invitation, bytes.
 const invitationMax = 16 << 10
+
+// firstWord, in place of an invitation, lets a node begin a new cluster. Unlike --first, it can be taken away afterwards,
+// so that this node does not become another server when it loses its volume.
+const firstWord = "first"
 
 // unattended is where a node that joins before each start finds its invitation.
 type unattended struct{ file, first string }
@@ -187,10 +192,13 @@ func (u unattended) invitation(args []string, data, name string) (invitation, re
 		text, err = input.Text(file)
 	}
 	switch {
-	case errors.Is(err, fs.ErrNotExist) && name == u.first:
+	case strings.TrimSpace(text) == firstWord, errors.Is(err, fs.ErrNotExist) && name == u.first:
 		return "", "node " + name + " begins the cluster", nil
+	case errors.Is(err, fs.ErrNotExist) && storage.HasJournal(data):
+		return "", data + " belongs to a single server", nil
 	case errors.Is(err, fs.ErrNotExist):
-		return "", "", fmt.Errorf("there is no invitation for node %s: put what \"muster cluster invite\" prints into %s", name, u.file)
+		return "", "", fmt.Errorf("there is no invitation for node %s: put what \"muster cluster invite\" prints into %s; "+
+			"only to begin a new cluster, write the word %q there", name, u.file, firstWord)
 	}
 	words := strings.Fields(text) // the whole line that "muster cluster invite" prints will do
 	if err != nil || len(words) == 0 {

@@ -46,6 +46,17 @@ func TestJoinUnattended(t *testing.T) {
 	}
 	write(filepath.Join(invitations, "b"), strings.Repeat("\n", 1<<20))
 	fails(t, false, "more than 16 KiB", join("b")...)
+	write(filepath.Join(invitations, "b"), "first\n")
+	if out, err := run(t, join("b")...); err != nil || !strings.Contains(out, "begins the cluster") {
+		t.Errorf("a node that is asked to begin: %q, %v", out, err)
+	}
+	if err := os.Mkdir(filepath.Join(data, "journal"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	write(filepath.Join(data, "journal", "0000000000000001.log"), "")
+	if out, err := run(t, join("c")...); err != nil || !strings.Contains(out, "belongs to a single server") {
+		t.Errorf("a server that has run, without an invitation: %q, %v", out, err)
+	}
 	write(filepath.Join(data, "FORMAT"), "muster data directory, format 2\n")
 	if out, err := run(t, join("b")...); err != nil || !strings.Contains(out, "belongs to a node already") {
 		t.Errorf("a node that has joined: %q, %v", out, err)
