@@ -157,6 +157,14 @@ func (a *Admin) routes() (list []route) {
 // Handler serves the API, /healthz, /readyz and /metrics.
 func (a *Admin) Handler() http.Handler { return a.Guarded(a.api()) }
 
+// OpenHandler is like [Admin.Handler], but takes any host name, and /metrics needs no token.
+func (a *Admin) OpenHandler() http.Handler {
+	mux := http.NewServeMux()
+	mux.Handle("GET /metrics", a.Metrics.Handler(a.Log))
+	mux.Handle("/", a.api())
+	return mux
+}
+
 func (a *Admin) mux() http.Handler { return rest.Mux(a.routes(), a.serve) }
 
 // Guarded puts the checks that need no token before other pages of this origin, as before the API.

@@ -25,9 +25,11 @@ import (
 	"muster/engine/session"
 	"muster/internal/certificate"
 	"muster/internal/machine"
+	"muster/internal/memory"
 	"muster/license"
 	"muster/server/adminserver"
 	"muster/server/replica"
+	"muster/storage"
 )
 
 // Config is what a server is opened with. [Default] is what a server in production
@@ -47,6 +49,8 @@ type Config struct {
 	// Free is how many bytes are free on the disk of the data directory; nil: what
 	// the file system says.
 	Free func() (uint64, error)
+	// Memory is what the process needs and may have; nil: what the runtime and its control group say.
+	Memory func() memory.Use
 
 	Listen         string        // host:port for devices; Default: ":4808"
 	Loops          int           // event loops, 0: one less than the CPUs, at least one
@@ -90,6 +94,7 @@ type Config struct {
 	AlertLinkLocal bool
 	Offline        bool // no vendor is contacted [LINK-5]
 	MetricsToken   bool // /metrics asks for a token from this machine too
+	MetricsOpen    bool // the port Metrics has no TLS, and asks nobody for a token
 	MetricsItems   *int // /metrics has series for so many of the fullest items, and for no project; nil: for all
 
 	Presets admin.Presets // licenses and addresses that come from the settings [TOOL-3]
@@ -136,6 +141,9 @@ func (c Config) withDefaults() Config {
 	}
 	if c.Boot == nil {
 		c.Boot = machine.BootClock
+	}
+	if c.Memory == nil {
+		c.Memory = func() memory.Use { return memory.Read(storage.TableBytes()) }
 	}
 	c.Loops = cmp.Or(c.Loops, front.LoopsDefault())
 	c.ConnectionsMax = cmp.Or(c.ConnectionsMax, front.ConnectionsMax)

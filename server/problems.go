@@ -11,7 +11,7 @@ import (
 	"muster/storage"
 )
 
-// Lasting problems of the data directory, of its licenses, and of the machine that they are bound to [ACT-3] [SRV-2].
+// Lasting problems of the data directory, of its licenses, and of the machine [ACT-3] [SRV-2].
 
 // watchProblems logs the problems of a source at each start, and keeps them in the server's list.
 func (s *Server) watchProblems(source func() []problems.Lasting) {
@@ -121,6 +121,19 @@ func (s *Server) discardedProblem() []problems.Lasting {
 		Text: fmt.Sprintf("a backup was restored into %s, but this server uses the discarded data in %s", restored, s.Data),
 		Advice: fmt.Sprintf("to serve the restored data, set data (in a container, MUSTER_DATA) to %s, and restart. "+
 			"To keep the data in use, move that folder away, or take a backup and restore it with --replace", restored),
+	}}
+}
+
+func (s *Server) memoryProblem() []problems.Lasting {
+	use := s.config.Memory()
+	if !use.NearLimit() {
+		return nil
+	}
+	return []problems.Lasting{{
+		Kind: problems.Memory, Page: "help/guides/scale#memory",
+		Text: fmt.Sprintf("the server needs %d MiB of the %d MiB that its container or service may use, and is killed beyond that",
+			use.Needed()>>20, use.Limit>>20),
+		Advice: "raise that memory limit. To keep the tables from growing, lower devices-max, counters-max and records-max",
 	}}
 }
 

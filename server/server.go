@@ -128,7 +128,7 @@ func (s *Server) openPlane() error {
 		Replica: s.Replica, Cluster: s.Cluster(),
 		Ports: c.AdminPorts, Listen: c.Admin, TLS: secure, Cert: c.AdminCert, Key: c.AdminKey, Hosts: c.AdminHosts, Proxies: c.AdminProxies, Metrics: c.Metrics, MetricsToken: c.MetricsToken,
 		AlertInterval: c.AlertInterval, AlertLinkLocal: c.AlertLinkLocal, Offline: c.Offline, Backups: s.backupFolder(),
-		MetricsItems: c.MetricsItems, Presets: c.Presets,
+		MetricsOpen: c.MetricsOpen, MetricsItems: c.MetricsItems, Presets: c.Presets,
 	})
 	if err == nil && s.Replica != nil {
 		s.Replica.Admin = s.Plane.API
@@ -176,6 +176,7 @@ func (s *Server) Recover() error {
 	go s.Decider.Run()
 	s.watchProblems(s.discardedProblem)
 	s.watchProblems(s.licenseProblems)
+	s.watchProblems(s.memoryProblem)
 	s.Plane.Recovered()
 	if s.Replica != nil {
 		s.Replica.TakePart()

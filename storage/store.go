@@ -331,8 +331,14 @@ type mappings struct {
 	all [][]byte
 }
 
+var tableBytes atomic.Int64
+
+// TableBytes is the memory of the tables of all stores in this process. On Linux, it is outside of Go's heap.
+func TableBytes() uint64 { return uint64(tableBytes.Load()) }
+
 func (m *mappings) alloc(bytes int) []byte {
 	pages := pageMemory(bytes)
+	tableBytes.Add(int64(bytes))
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.all = append(m.all, pages)
@@ -344,6 +350,7 @@ func (m *mappings) forget() {
 	defer m.mu.Unlock()
 	for _, pages := range m.all {
 		forget(pages)
+		tableBytes.Add(-int64(len(pages)))
 	}
 	m.all = nil
 }

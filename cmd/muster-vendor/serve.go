@@ -24,6 +24,7 @@ import (
 	"muster/activation/store"
 	"muster/internal/inplace"
 	"muster/internal/input"
+	"muster/internal/memory"
 	"muster/internal/owner"
 	"muster/internal/remote"
 	"muster/internal/systemd"
@@ -157,6 +158,7 @@ func (p *program) runServer(s *serving) error {
 	defer stop()
 	ctx, stopHangups := systemd.HandleHangup(ctx, s.Log)
 	defer stopHangups()
+	memory.Respect(ctx, func() uint64 { return 0 })
 	server, err := activation.Start(s.Config)
 	if err != nil {
 		return owner.Explain(s.Data, err)

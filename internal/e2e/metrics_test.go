@@ -52,6 +52,29 @@ func TestServeMetricsToken(t *testing.T) {
 	}
 }
 
+// --metrics-open opens the port of metrics alone, and nothing but health and metrics on it.
+func TestOpenMetricsPort(t *testing.T) {
+	c := newCLI(t)
+	c.stop()
+	c.config.Metrics, c.config.MetricsOpen, c.config.MetricsToken, c.config.AdminTLS = "127.0.0.1:0", true, true, true
+	c.start()
+	for path, want := range map[string]int{"/metrics": http.StatusOK, "/readyz": http.StatusOK, "/api/v1/server": http.StatusNotFound} {
+		r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, c.p.Plane.MetricsURL+path, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		r.Host = "muster.dashboards"
+		answer, err := noRedirects.Do(r)
+		if err != nil {
+			t.Fatal(err)
+		}
+		answer.Body.Close()
+		if answer.StatusCode != want {
+			t.Errorf("%s: %d, want %d", path, answer.StatusCode, want)
+		}
+	}
+}
+
 var described = regexp.MustCompile(`fqName: "(muster_[a-z_]+)", help: "([^"]*)"`)
 
 // metricHelps are the help texts of all metrics of a server, by name.

@@ -30,12 +30,13 @@ const (
 	Vendor          Kind = "vendor"  // the contact for new revisions fails
 	Copy            Kind = "copy"    // another copy of the data serves devices
 	Cluster         Kind = "cluster"
+	Memory          Kind = "memory" // the limit of a container or service is near
 )
 
 // Kinds lists all kinds.
 var Kinds = []Kind{
 	ItemsSuspended, HardwareChanged, DiskLow, Checkpoint, DataDirectory, Backup, Clock, Certificate, Setting, Alerts,
-	Vendor, Copy, Cluster,
+	Vendor, Copy, Cluster, Memory,
 }
 
 // Lasting is one problem. Text and Advice are written like errors: in lower case, without a full stop.

@@ -19,6 +19,7 @@ import (
 	"muster/internal/certificate"
 	"muster/internal/freeport"
 	"muster/internal/machine"
+	"muster/internal/memory"
 	"muster/internal/problems"
 	"muster/license"
 	"muster/license/issue"
@@ -70,6 +71,9 @@ var problemRows = []row{{
 		"set data":              restartServer(func(c *server.Config) { c.Data = filepath.Join(c.Data, "restored") }),
 		"move that folder away": func(s *scene) error { return os.RemoveAll(s.dataFile("restored")) },
 	},
+}, {
+	name: "little memory", problem: problems.Memory, alarm: "MusterProblem", says: "needs 210 MiB of the 256 MiB",
+	given: all(memoryLimit(256<<20), reboot), advice: remedies{"raise that memory limit": memoryLimit(512 << 20)},
 }, {
 	name: "failed backup", problem: problems.Backup, alarm: "MusterBackupFails", given: backupsFail,
 	manual: remedies{"muster backups list": all(unblockBackups, muster("backups now"))},
@@ -193,6 +197,11 @@ func restoreIntoFolder(s *scene) error {
 		return errors.New(said.String())
 	}
 	return nil
+}
+
+func memoryLimit(limit uint64) step {
+	use := memory.Use{Limit: limit, Tables: 160 << 20, Heap: 50 << 20}
+	return restartServer(func(c *server.Config) { c.Memory = func() memory.Use { return use } })
 }
 
 func blockBackups(s *scene) error { return os.WriteFile(s.dataFile(backups.DefaultFolder), nil, 0o600) }

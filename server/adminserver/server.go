@@ -46,6 +46,7 @@ type Config struct {
 	Proxies       []netip.Prefix // networks of proxies whose X-Forwarded-For is believed
 	Metrics       string         // host:port for health and metrics alone, "": the admin API's
 	MetricsToken  bool           // /metrics asks for a token from this machine too
+	MetricsOpen   bool           // the port Metrics has no TLS, and asks nobody for a token
 	MetricsItems  *int           // see [metrics.Selection]; nil: all
 	AlertInterval time.Duration
 	// AlertLinkLocal lets mails and webhooks go to link-local and metadata addresses.
@@ -154,7 +155,7 @@ func (a *Server) open() error {
 	ctx, cancel := context.WithCancel(context.Background())
 	a.endLoops = cancel
 	a.handler = a.newHandler()
-	a.serve(l, a.handler, parts.AdminConnectionsMax).RegisterOnShutdown(a.API.EndEvents)
+	a.serve(l, a.config.TLS, a.handler, parts.AdminConnectionsMax).RegisterOnShutdown(a.API.EndEvents)
 	a.remote.reopen()
 	if err := storage.WriteFile(a.server.Path(admin.URLFile), []byte(a.URL+"\n")); err != nil {
 		return err
@@ -170,8 +171,12 @@ func (a *Server) open() error {
 	if l, err = listen(&a.Ports.metrics, "--metrics-listen", a.config.Metrics); err != nil {
 		return err
 	}
+	secure, handler := a.config.TLS, a.API.Handler()
+	if a.config.MetricsOpen {
+		scheme, secure, handler = "http://", nil, a.API.OpenHandler()
+	}
 	a.MetricsURL = scheme + web.Reachable(l.Addr().String())
-	a.serve(l, healthHandler(a.API.Handler()), parts.MetricsConnectionsMax)
+	a.serve(l, secure, healthHandler(handler), parts.MetricsConnectionsMax)
 	return nil
 }
 
@@ -307,10 +312,10 @@ type served struct {
 }
 
 // serve serves a port until Close.
-func (a *Server) serve(l *lent, handler http.Handler, connectionsMax int) *http.Server {
+func (a *Server) serve(l *lent, secure *tls.Config, handler http.Handler, connectionsMax int) *http.Server {
 	connections := &web.Connections{Max: a.server.WithinFiles(connectionsMax), Known: a.config.Proxies}
 	port := web.Port{
-		Name: "the admin port", TLS: a.config.TLS, Connections: connections, Trust: "muster --ca", Notices: a.server.Notices,
+		Name: "the admin port", TLS: secure, Connections: connections, Trust: "muster --ca", Notices: a.server.Notices,
 		Failed: func(err error) {
 			a.server.Log.Error("an HTTP port ended; devices are served on", "address", l.Addr(), "error", err)
 		},

@@ -16,6 +16,7 @@ import (
 
 	"muster/internal/fips"
 	"muster/internal/input"
+	"muster/internal/memory"
 	"muster/internal/remote"
 	"muster/storage/journal"
 )
@@ -165,6 +166,9 @@ func (e *encryption) read(s *session) ([]age.Recipient, error) {
 	case e.passphrase && len(e.recipients) > 0:
 		return nil, remote.Usage("give --passphrase or --recipient, not both")
 	case e.passphrase:
+		if err := checkScryptMemory("encrypt with --recipient, or raise the limit"); err != nil {
+			return nil, err
+		}
 		passphrase, err := s.newPassword("passphrase of the backup: ")
 		if err != nil {
 			return nil, err
@@ -192,6 +196,18 @@ const ageIntro = "age-encryption.org/v1\n"
 // scryptMax is the work that a passphrase may take, as a power of two: what age itself
 // asks for. Each further one doubles the memory, of which this is 256 MiB.
 const scryptMax = 18
+
+// passphraseMemory is the smallest memory limit that has room for that work beside a small server.
+const passphraseMemory = 512 << 20
+
+// checkScryptMemory refuses work for which Linux would kill this command, or the server in the same container.
+func checkScryptMemory(remedy string) error {
+	if limit := memory.Limit(); limit > 0 && limit < passphraseMemory {
+		return fmt.Errorf("a passphrase needs a memory limit of %d MiB, and this container or service has %d MiB: %s",
+			passphraseMemory>>20, limit>>20, remedy)
+	}
+	return nil
+}
 
 // identityMax bounds a file of identities; age reads no more either.
 const identityMax = 1 << 20
@@ -239,6 +255,9 @@ type passphraseOf struct{ cmd *cobra.Command }
 func (p passphraseOf) Unwrap(stanzas []*age.Stanza) (key []byte, err error) {
 	if len(stanzas) != 1 || stanzas[0].Type != "scrypt" {
 		return nil, age.ErrIncorrectIdentity
+	}
+	if err := checkScryptMemory("raise the limit for this command"); err != nil {
+		return nil, err
 	}
 	passphrase, err := input.AskSecret(p.cmd.InOrStdin(), p.cmd.ErrOrStderr(), "passphrase of the backup: ")
 	if err != nil {

@@ -141,8 +141,8 @@ func keyFiles(paths []string) (files []string) {
 			files = append(files, path)
 		}
 		for _, entry := range entries {
-			if name := entry.Name(); strings.HasSuffix(name, ".pub") && name[0] != '.' && !entry.IsDir() {
-				files = append(files, filepath.Join(path, name))
+			if name := entry.Name(); strings.HasSuffix(name, ".pub") && name[0] != '.' {
+				files = append(files, keyFiles([]string{filepath.Join(path, name)})...) // Docker may mount a folder there
 			}
 		}
 	}

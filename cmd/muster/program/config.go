@@ -99,6 +99,8 @@ func (c *serveConfig) flags(f *pflag.FlagSet) {
 	f.BoolVar(&c.ContactVendors, "contact-vendors", true, "allow activation by code, and the daily contact with the vendors of licenses that were activated so")
 	f.StringVar(&c.Metrics, "metrics-listen", "", "separate address for health and metrics, such as :9464 (default: only on the admin address)")
 	f.BoolVar(&c.MetricsToken, "metrics-token", false, "require a token (scope metrics) for /metrics from this machine too")
+	f.BoolVar(&c.MetricsOpen, "metrics-open", false,
+		"serve the --metrics-listen address without TLS and without a token; only for a network that has nothing but Prometheus")
 	f.StringVar(&c.MetricsItems, "metrics-items", "all",
 		"all, or a number: /metrics then has series for only so many of the fullest items, and none by project")
 	f.StringVar(&c.Profile, "profile", "", "directory for profiles of the run, cpu.pprof and allocs.pprof (default: no profiles)")
@@ -197,6 +199,7 @@ func (c *serveConfig) check() error {
 	require((c.HTTPCert == "") == (c.HTTPKey == ""), "--http-cert and --http-key: give both or neither")
 	require(c.HTTP != "" || c.HTTPCert == "" && !c.HTTPTLS,
 		"--http-cert and --http-tls are for the address of --http: give that too")
+	require(!c.MetricsOpen || c.Metrics != "", "--metrics-open is for the address of --metrics-listen: give that too")
 	require(c.Data != "", "--data: expected a directory")
 	require(c.Loops >= 1 && c.Loops <= 64, "--loops %d: expected 1 to 64", c.Loops)
 	g, r := &c.Guards, &c.Rates

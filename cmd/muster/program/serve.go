@@ -19,12 +19,14 @@ import (
 	"muster/internal/build"
 	"muster/internal/machine"
 	"muster/internal/machine/tpm"
+	"muster/internal/memory"
 	"muster/internal/owner"
 	"muster/internal/remote"
 	"muster/internal/systemd"
 	"muster/server"
 	"muster/server/adminserver"
 	"muster/server/replica"
+	"muster/storage"
 )
 
 func serveCommand() *cobra.Command {
@@ -58,6 +60,7 @@ func serve(ctx context.Context, config serveConfig, stdout, stderr io.Writer) er
 	config.Log, config.Facts = config.logger(stderr), machine.Read()
 	ctx, stop := systemd.HandleHangup(ctx, config.Log)
 	defer stop()
+	memory.Respect(ctx, storage.TableBytes)
 	if key, err := tpm.Read(); err == nil {
 		config.Facts.Set(machine.TPM, key)
 	} else {
@@ -139,7 +142,7 @@ func Announce(w io.Writer, s *server.Server, data string) {
 		fmt.Fprintf(w, "  no license yet: muster import FILE, or muster activate LINK\n")
 	}
 	if code := s.Path(adminserver.SetupFile); remote.Exists(code) {
-		fmt.Fprintf(w, "  first login: the one-time setup code is in %s\n", code)
+		fmt.Fprintf(w, "  first login: the one-time setup code is in %s; or run \"muster reset-admin\"\n", code)
 	}
 	fmt.Fprintln(w, "ready")
 }
