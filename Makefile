@@ -67,7 +67,7 @@ QUICK_PACKAGES = $(GO) list -tags quick -f '{{if or .TestGoFiles .XTestGoFiles}}
 test: ## the quick tests, in a few minutes; needs only Go. DAY=+400 runs them on another day
 	@packages=$$($(QUICK_PACKAGES)) && MUSTER_SLOW_TESTS=$(SLOW) $(QUICK) -p $(AT_ONCE) -parallel $(AT_ONCE) $$packages
 
-# ONLY chooses tests of proofs and race by a flag of "go test", such as -run=Queue.
+# ONLY chooses tests of proofs, race and guest by a flag of "go test", such as -run=Queue.
 ONLY ?=
 # With TIME, as in CI, a test that hangs prints its goroutines before the run is cut off.
 proofs: ## all tests, also the long ones: crashes, bad disks, browser tours
@@ -159,8 +159,8 @@ faults: ## every system call that may fail, one at a time, of a server, an activ
 	MUSTER_FAULTS=all $(GO) test ./internal/e2e ./cmd/muster-vendor ./client/spool -p 1 -count=1 -v -timeout 0 -run '^TestFailedCalls$$' | grep --line-buffered -v -e '^=== '
 
 .PHONY: guest
-guest: ## install, upgrade, reboot and restore the Debian package under systemd, in qemu; Debian on amd64, as root
-	$(GO) test -tags guest ./internal/guest -count=1 -v -vet=off -timeout 2h
+guest: ## run the manual's steps for the Debian package and for Docker, in qemu; Debian on amd64, as root
+	$(GO) test -tags guest ./internal/guest -count=1 -v -vet=off -timeout 2h $(if $(ONLY),'$(ONLY)')
 
 bench: build ## measure what a report costs the server, beside bare echoes
 	bin/muster-bench

@@ -6,9 +6,10 @@ out=$(realpath "$1") muster=./muster
 cd "$(dirname "$0")/.."
 deploy/manual.sh "$out"
 cp LICENSE.txt "$out/LICENSE" # the name in archives up to 0.3.0, which packagers' scripts use
-cp -r deploy "$out/"
+git ls-files -z deploy | xargs -0 cp --parents -t "$out" # not a .env or license file that lies there
 rm -r "$out"/deploy/{packages,windows,Dockerfile,*.sh}
 deploy/notices.sh >"$out/third-party.txt"
+[ "${2%/*}" != linux ] || deploy/image.sh "$out"
 
 # The README's section "Try it" is for a clone, and so are its commands that build. An archive has no Makefile and no
 # sources, and its programs lie beside the README.

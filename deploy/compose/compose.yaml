@@ -6,6 +6,7 @@ x-server: &server
   image: muster:latest
   restart: unless-stopped # also after a reboot
   stop_grace_period: 60s
+  healthcheck: {test: [CMD, /muster, cluster, status], interval: 10s, start_period: 5m}
   environment:
     MUSTER_LICENSE_FILE: /etc/muster/licenses # license files, and files with activation links
     MUSTER_TRUST: ${MUSTER_TRUST:-}
@@ -13,7 +14,7 @@ x-server: &server
     # The host names of portal, API and metrics: for other containers, and those of this machine.
     MUSTER_ADMIN_HOST: muster-1,muster-2,muster-3,${MUSTER_ADMIN_HOST:-}
 
-# The file vendor.pub is needed only for license files that don't contain their key.
+# The file vendor.pub is needed only for license files that don't contain their key. Without it, Docker makes an empty folder.
 x-mounts:
   - &licenses ./licenses:/etc/muster/licenses:ro,z
   - &vendor-key ./vendor.pub:/etc/muster/vendor.pub:ro,z

@@ -58,7 +58,7 @@ spec:
               labelSelector:
                 matchLabels: {app.kubernetes.io/name: muster}
       initContainers:
-        # A new node joins with its invitation. One that has joined is left alone.
+        # A new node joins with its invitation, or begins the cluster if that is the word "first". One with data is left alone.
         - name: join
           image: &image muster:latest
           args:
@@ -66,7 +66,6 @@ spec:
             - join
             - --name=$(POD_NAME)
             - --address=$(POD_NAME).muster-nodes.$(POD_NAMESPACE).svc:4809
-            - --first=muster-0
             - --invitation-file=/invitations/$(POD_NAME)
           env: &env
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
@@ -115,16 +114,19 @@ spec:
             failureThreshold: 6
           resources:
             requests: {cpu: 500m, memory: 512Mi}
-            limits: {memory: 2Gi}
+            limits: {memory: 2Gi} # the server keeps to it, and warns when it needs 80 %
           volumeMounts:
             - {name: data, mountPath: /data}
             - {name: licenses, mountPath: /license-files, readOnly: true}
             - {name: vendor-keys, mountPath: /etc/muster, readOnly: true}
+            - {name: tls, mountPath: /tls, readOnly: true}
       volumes:
         - name: licenses # license files, and files with activation links
           secret: {secretName: muster-licenses, optional: true}
         - name: vendor-keys # only for license files that don't contain their key
           configMap: {name: muster-vendor-keys, optional: true}
+        - name: tls # one certificate for all pods
+          secret: {secretName: muster-tls, optional: true}
         - name: invitations
           secret: {secretName: muster-invitations, optional: true}
   volumeClaimTemplates:

@@ -73,7 +73,8 @@ func TestServersAreStartedAgain(t *testing.T) {
 		"../../deploy/muster.service":        {"WantedBy=multi-user.target\n", "Restart=always\n", fmt.Sprintf("RestartPreventExitStatus=%d %d\n", program.ExitSettings, program.ExitRemoved)},
 		"../../deploy/muster-vendor.service": {"WantedBy=multi-user.target\n", "Restart=always\n", fmt.Sprintf("RestartPreventExitStatus=%d\n", program.ExitSettings)},
 		"../../deploy/compose/compose.yaml":  {"restart: unless-stopped"},
-		"../../docs/INSTALL.md":              {"docker run -d --restart unless-stopped"},
+		"../../deploy/docker/compose.yaml":   {"restart: unless-stopped"},
+		"../../docs/reference/containers.md": {"docker run -d --restart unless-stopped"},
 	} {
 		text, err := os.ReadFile(file)
 		if err != nil {

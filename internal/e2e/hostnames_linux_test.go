@@ -10,11 +10,12 @@ import (
 	"muster/admin"
 )
 
-// adminPort is port 48080 of a container or a pod.
+// adminPort is port 48080 of a pod.
 type adminPort struct {
 	t       *testing.T
 	network string // the file of its network namespace
 	data    string
+	cert    string // the file that clients trust
 }
 
 // answersAs checks that portal, API and metrics answer by these host names, with a certificate that is valid for them.
@@ -35,7 +36,7 @@ func (p adminPort) answersAs(hosts ...string) {
 func (p adminPort) get(url string) ([]byte, error) {
 	token := strings.TrimSpace(readFile(p.t, filepath.Join(p.data, admin.TokenFile)))
 	return exec.Command("nsenter", "--net="+p.network, "curl", "-sS", "--fail-with-body", "--location",
-		"--noproxy", "*", "--connect-to", "::127.0.0.1:", "--cacert", filepath.Join(p.data, "admin.crt"),
+		"--noproxy", "*", "--connect-to", "::127.0.0.1:", "--cacert", p.cert,
 		"--oauth2-bearer", token, url).CombinedOutput()
 }
 

@@ -53,13 +53,22 @@ func statefulSet(t *testing.T) (set *apps.StatefulSet) {
 	return nil
 }
 
+// imageVariables are the settings in the license server's image.
+func imageVariables(t *testing.T) string {
+	line := regexp.MustCompile(`(?m)^ENV (MUSTER_.*)`).FindStringSubmatch(readFile(t, "../../deploy/Dockerfile"))
+	if line == nil {
+		t.Fatal("the Dockerfile has no settings")
+	}
+	return line[1]
+}
+
 // newPods makes a network with so many pods.
 func newPods(t *testing.T, n int) (pods []*pod) {
 	t.Helper()
 	proof.Long(t)
 	w := newNetworks(t, n)
-	set, stage, dir := statefulSet(t), lastStage(t), t.TempDir()
-	names := []string{"/invitations/", dir + "/invitations/"}
+	set, dir := statefulSet(t), t.TempDir()
+	names := []string{"/invitations/", dir + "/invitations/", "/tls/", dir + "/"}
 	for i := range n {
 		address := fmt.Sprintf("muster-%d.muster-nodes.default.svc:4809", i)
 		names = append(names, address, fmt.Sprintf("10.99.0.1%d:4809", i))
@@ -69,9 +78,7 @@ func newPods(t *testing.T, n int) (pods []*pod) {
 		p.network, p.dir = w.nodes[i], filepath.Join(dir, p.name)
 		p.fields = strings.NewReplacer("$(POD_NAME)", p.name, "$(POD_NAMESPACE)", "default")
 		p.places = strings.NewReplacer(append(names, "/data/", p.dir+"/data/", "/etc/muster/", dir+"/", "/license-files/", dir+"/licenses/")...)
-		for name, value := range stage.env {
-			p.env = append(p.env, name+"="+p.place(value))
-		}
+		p.env = strings.Fields(p.place(imageVariables(t)))
 		pods = append(pods, p)
 	}
 	public, err := newWorld(t).vendor.Public().MarshalText()
@@ -150,7 +157,7 @@ func (p *pod) muster(args ...string) string {
 }
 
 func (p *pod) adminPort() adminPort {
-	return adminPort{p.t, "/run/netns/" + p.network, p.place("/data/muster")}
+	return adminPort{p.t, "/run/netns/" + p.network, p.place("/data/muster"), p.place("/data/muster/admin.crt")}
 }
 
 // answersByName asks the pod by the names that the two Services give it.
@@ -169,6 +176,33 @@ func TestPodKeepsOperatorsHostNames(t *testing.T) {
 	p.adminPort().answersAs("muster.default.svc", "licenses.test", "portal.test")
 }
 
+// inGuide returns the group of a pattern in the pages on containers.
+func inGuide(t *testing.T, pattern string) string {
+	match := regexp.MustCompile(pattern).FindStringSubmatch(
+		readFile(t, "../../docs/guides/containers.md") + readFile(t, "../../docs/reference/containers.md"))
+	if match == nil {
+		t.Fatalf("the guide has nothing like %s", pattern)
+	}
+	return match[1]
+}
+
+// With the guide's TLS secret, a client of the Service trusts one certificate, whichever pod answers.
+func TestPodsShareACertificate(t *testing.T) {
+	pods := newPods(t, 2)
+	skipWithout(t, "openssl")
+	cert, key := pods[0].place(inGuide(t, "MUSTER_ADMIN_CERT=([^`]+)")), pods[0].place(inGuide(t, "MUSTER_ADMIN_KEY=([^`]+)"))
+	outputOf(t, exec.Command("openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=muster",
+		"-addext", "subjectAltName=DNS:muster.default.svc", "-keyout", key, "-out", cert))
+	for _, p := range pods {
+		p.env = append(p.env, "MUSTER_ADMIN_CERT="+cert, "MUSTER_ADMIN_KEY="+key)
+		p.serve()
+		p.muster("status")
+		port := p.adminPort()
+		port.cert = cert
+		port.answersAs("muster.default.svc")
+	}
+}
+
 // TestPods follows docs/guides/containers.md with the containers of the StatefulSet [PKG-3].
 func TestPods(t *testing.T) {
 	pods := newPods(t, 3)
@@ -177,11 +211,16 @@ func TestPods(t *testing.T) {
 			t.Fatalf("container %s has a command of its own: %v", c.Name, c.Command)
 		}
 	}
+	for _, p := range pods { // also muster-0, which may have lost its volume
+		if out, err := p.join(); err == nil || !strings.Contains(out, "there is no invitation for node "+p.name) {
+			t.Errorf("without an invitation: %v: %s", err, out)
+		}
+	}
+	if err := os.WriteFile(pods[0].place("/invitations/muster-0"), []byte(inGuide(t, `muster-0=(\w+)`)), 0o600); err != nil {
+		t.Fatal(err)
+	}
 	if out, err := pods[0].join(); err != nil {
 		t.Fatalf("%v: %s", err, out)
-	}
-	if out, err := pods[1].join(); err == nil || !strings.Contains(out, "there is no invitation for node muster-1") {
-		t.Errorf("without an invitation: %v: %s", err, out)
 	}
 	pods[0].serve()
 	pods[0].muster("cluster", "init", "--name", "muster-0", "--address", pods[0].place("muster-0.muster-nodes.default.svc:4809"))

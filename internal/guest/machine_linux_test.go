@@ -30,27 +30,39 @@ type machine struct {
 	output *bufio.Scanner
 }
 
-// boot starts a machine that ends with the test. Its disks, /dev/nvme0n1 to /dev/nvme0n3, are the system,
-// a tar file from files.sh, and an empty file system.
-func boot(t *testing.T) *machine {
-	image, dir := cachedImage(t), t.TempDir()
+// kind is a sort of guest.
+type kind struct {
+	image string // the argument of image.sh
+	files string // the script that writes its tar file
+}
+
+var (
+	withPackages = kind{"packages", "testdata/files.sh"}
+	withDocker   = kind{"docker", "testdata/dockerfiles.sh"}
+)
+
+// boot starts a machine that ends with the test, and unpacks its files. Its disks, /dev/nvme0n1 to /dev/nvme0n3, are
+// the system, the tar file, and an empty file system.
+func boot(t *testing.T, k kind) *machine {
+	image, dir := cachedImage(t, k.image), t.TempDir()
 	onHost(t, "cp", "--sparse=always", filepath.Join(image, "root.img"), filepath.Join(image, "vmlinuz"), dir)
-	onHost(t, "testdata/files.sh", filepath.Join(dir, "files.tar"))
+	onHost(t, k.files, filepath.Join(dir, "files.tar"))
 	onHost(t, "mke2fs", "-q", "-t", "ext4", filepath.Join(dir, "spare.img"), "4G")
 	m := start(t, emulator(dir, "root.img", "files.tar", "spare.img"))
 	m.awaitSuccess(t)
+	m.run(t, "sudo tar -xf /dev/nvme0n2")
 	return m
 }
 
 // cachedImage returns the directory that image.sh wrote. A change of that script leads to a new one.
-func cachedImage(t *testing.T) string {
+func cachedImage(t *testing.T, name string) string {
 	script, err := os.ReadFile("testdata/image.sh")
 	must(t, err)
 	cache, err := os.UserCacheDir()
 	must(t, err)
-	image := filepath.Join(cache, "muster-guest", fmt.Sprintf("%.8x", sha256.Sum256(script)))
+	image := filepath.Join(cache, "muster-guest", fmt.Sprintf("%s-%.8x", name, sha256.Sum256(script)))
 	if _, err := os.Stat(image); err != nil {
-		onHost(t, "testdata/image.sh", image)
+		onHost(t, "testdata/image.sh", image, name)
 	}
 	return image
 }

@@ -25,8 +25,7 @@ var procedures = []struct {
 }
 
 func TestProcedures(t *testing.T) {
-	m := boot(t)
-	m.run(t, "sudo tar -xf /dev/nvme0n2")
+	m := boot(t, withPackages)
 	for _, p := range procedures {
 		passed := t.Run(p.name, func(t *testing.T) {
 			if p.rebootFirst {
@@ -41,11 +40,23 @@ func TestProcedures(t *testing.T) {
 }
 
 func TestSellingOnline(t *testing.T) {
-	m := boot(t)
-	m.run(t, "sudo tar -xf /dev/nvme0n2")
+	m := boot(t, withPackages)
 	m.run(t, "sudo shop/run.sh -k life_of_a_buyer")
 	m.reboot(t)
 	m.run(t, "sudo systemctl is-system-running --wait")
 	m.run(t, "for unit in muster muster-vendor muster-stripe caddy; do systemctl is-active $unit || exit; done")
 	m.run(t, "curl -sS --fail http://127.0.0.1:48090/readyz")
+}
+
+// TestContainers runs the functions of testdata/containers.sh, each on the machine as the one before left it.
+func TestContainers(t *testing.T) {
+	m := boot(t, withDocker)
+	for _, name := range []string{
+		"prepare", "first_start", "back_up", "restore_first", "upgrade", "restore_again", "dashboards", "limit_memory",
+		"restore_released", "upgrade_released", "go_back", "without_compose", "cluster", "shop",
+	} {
+		if !t.Run(name, func(t *testing.T) { m.run(t, "./containers.sh "+name) }) {
+			return
+		}
+	}
 }

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"io"
 	"os"
+	"strings"
 	"testing"
 
 	"github.com/compose-spec/compose-go/v2/schema"
@@ -89,18 +90,34 @@ func TestKubernetes(t *testing.T) {
 	}
 }
 
-func TestCompose(t *testing.T) {
-	text, err := os.ReadFile("../../deploy/compose/compose.yaml")
+func composeFile(t *testing.T, folder string) (file map[string]any) {
+	text, err := os.ReadFile("../../deploy/" + folder + "/compose.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}
-	var file map[string]any
 	if err := yaml.Unmarshal(text, &file); err != nil {
 		t.Fatal(err)
 	}
 	if err := schema.Validate(file); err != nil {
 		t.Error(err)
 	}
+	return file
+}
+
+// Docker would mount an empty folder in place of a file that is missing.
+func TestComposeOfOneServer(t *testing.T) {
+	for name, service := range composeFile(t, "docker")["services"].(map[string]any) {
+		for _, volume := range service.(map[string]any)["volumes"].([]any) {
+			source, _, _ := strings.Cut(volume.(string), ":")
+			if _, err := os.Stat("../../deploy/docker/" + source); err != nil && source[0] == '.' {
+				t.Errorf("service %s: %v", name, err)
+			}
+		}
+	}
+}
+
+func TestCompose(t *testing.T) {
+	file := composeFile(t, "compose")
 	file["services"].(map[string]any)["muster-1"].(map[string]any)["imagee"] = "x"
 	if schema.Validate(file) == nil {
 		t.Error("a field that Compose does not know is accepted")

@@ -113,6 +113,8 @@ func (s Service) startAdvice(data, whole string) string {
 	byHand := fmt.Sprintf(`start it with "%s serve --data %s"`, s.name, data)
 	asService := fmt.Sprintf(`start it with "systemctl start %s"`, s.name)
 	switch {
+	case os.Getpid() == 1:
+		return "start the server's container"
 	case !s.installed:
 		return byHand
 	case s.Uses(whole):

@@ -1,31 +1,10 @@
 #!/usr/bin/env bash
 # procedures.sh NAME: runs one procedure inside the guest, as a user with sudo, among the files from files.sh.
 # The file "uses" has the count that the server must show.
-set -Eeuo pipefail
-[ -x /usr/local/sbin/serial-shell ] || { echo 'this script is only for the guest: run "make guest"'; exit 2; }
+# shellcheck source=internal/guest/testdata/steps.sh
+. ./steps.sh
 spare_disk=/dev/nvme0n3
-trap 'echo "line $LINENO failed: $BASH_COMMAND" >&2' ERR
 trap '[ $? = 0 ] || sudo journalctl --no-pager --lines 40 --unit muster --unit muster-vendor' EXIT
-
-fail() {
-  echo "$*" >&2
-  exit 1
-}
-
-# says PATTERN COMMAND...: the command succeeds, and its output matches.
-says() {
-  echo "\$ ${*:2}"
-  "${@:2}" 2>&1 | tee output
-  [[ $(<output) =~ $1 ]] || fail "want output like: $1"
-}
-
-refused() { ! "$@"; }
-
-# block PAGE HEADING: the first code block after a heading of the manual.
-block() {
-  awk -v heading="^#+ $2" '$0 ~ heading { found = 1 } found && /^```/ { fences++; next } fences == 1' "docs/$1" |
-    grep . || fail "docs/$1 has no code block under \"$2\""
-}
 
 # as_root runs the lines of a code block from the standard input.
 as_root() {

@@ -19,8 +19,9 @@ SERVICES = json.loads(subprocess.check_output([HERE / "docker-compose", "config"
 
 def stage_of(service):
     target = service["build"].get("target")
-    text = (HERE / "deploy/Dockerfile").read_text().split(f"FROM scratch AS {target}\n" if target else "FROM scratch\n")
-    return dict(re.findall(r"^([A-Z]+) (.*)", text[1].split("\nFROM ")[0], re.M))
+    stages = dict(stage.split("\n", 1) for stage in (HERE / "deploy/Dockerfile").read_text().split("\nFROM "))
+    text = stages["scratch AS base"] + stages[f"base AS {target}" if target else "base"]
+    return dict(re.findall(r"^([A-Z]+) (.*)", text, re.M))
 
 
 def unpack(root, service, program):

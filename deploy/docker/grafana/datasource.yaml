@@ -1,0 +1,10 @@
+# See https://grafana.com/docs/grafana/latest/administration/provisioning/#data-sources
+apiVersion: 1
+datasources:
+  - name: Prometheus
+    type: prometheus
+    access: proxy
+    url: http://prometheus:9090
+    isDefault: true
+    jsonData:
+      timeInterval: 15s # the scrape interval
