@@ -205,8 +205,8 @@ func (a *deviceAPI) showHistory(r *http.Request) (RecordList, error) {
 	}
 	days := uint64(usage.HistoryDays)
 	if text := r.URL.Query().Get("days"); text != "" {
-		if days, err = strconv.ParseUint(text, 10, 16); err != nil || days == 0 || days > usage.HistoryDays {
-			return RecordList{}, web.BadParameter("days", text, "1 to 35")
+		if days, err = strconv.ParseUint(text, 10, 16); err != nil || days == 0 || days > usage.HistoryDaysMax {
+			return RecordList{}, web.BadParameter("days", text, "1 to 36")
 		}
 	}
 	projects, err := a.projectsFor(r, cat, uuid)

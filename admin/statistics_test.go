@@ -204,7 +204,7 @@ func TestRecords(t *testing.T) { // [STAT-1] [STAT-4]
 		t.Errorf("history: %+v", history)
 	}
 	b.refused(localToken, "GET", "/api/v1/devices/"+uuidText([16]byte{7})+"/history", noBody, 404, "not-found")
-	b.refused(localToken, "GET", "/api/v1/devices/"+uuidText([16]byte{9})+"/history?days=36", noBody, 400, "bad-parameter")
+	b.refused(localToken, "GET", "/api/v1/devices/"+uuidText([16]byte{9})+"/history?days=37", noBody, 400, "bad-parameter")
 }
 
 func TestDeviceSearch(t *testing.T) { // [OPS-1]

@@ -31,5 +31,5 @@ type (
 // NotKnown replaces a number whose history the server no longer has.
 const NotKnown = usage.NotKnown
 
-// HistoryDays is for how many days single records are kept.
-const HistoryDays = usage.HistoryDays
+// HistoryDaysMax is how many days have single records, including today.
+const HistoryDaysMax = usage.HistoryDaysMax

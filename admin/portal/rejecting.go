@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -67,11 +68,21 @@ func charged(r *admin.Record, items map[string]*itemRow) bool {
 	return r.Kind == "report" && r.State == "" && r.Count > 0 && items[r.Item] != nil && items[r.Item].Way().Metered()
 }
 
+// wholeHistory reads a device's records of all days whose reports can be rejected.
+func (x *pageRequest) wholeHistory(uuid string) (history admin.RecordList, err error) {
+	path := pages.At("devices", uuid, "history")
+	err = x.api.Get(path+pages.Query("days", strconv.Itoa(admin.HistoryDaysMax)), &history)
+	if p := pages.ProblemIn(err); p != nil && p.Status == http.StatusBadRequest {
+		err = x.api.Get(path, &history) // a leader with 1.1.0 lists one day less
+	}
+	return history, err
+}
+
 // reports reads the device's reports of the form's days that count against a quota.
 func (x *pageRequest) reports() (*rejectPage, error) {
 	p := &rejectPage{UUID: x.R.PathValue("uuid"), From: x.R.FormValue("from"), To: x.R.FormValue("to")}
-	var history admin.RecordList
-	if err := x.api.Get(pages.At("devices", p.UUID, "history"), &history); err != nil {
+	history, err := x.wholeHistory(p.UUID)
+	if err != nil {
 		return p, err
 	}
 	items, err := x.itemsByName("")
@@ -79,7 +90,7 @@ func (x *pageRequest) reports() (*rejectPage, error) {
 		return p, err
 	}
 	to := x.Now().UTC().Truncate(24 * time.Hour)
-	from := to.AddDate(0, 0, 1-admin.HistoryDays)
+	from := to.AddDate(0, 0, 1-admin.HistoryDaysMax)
 	if err := cmp.Or(readDay(p.From, "from", &from), readDay(p.To, "to", &to)); err != nil {
 		return p, err
 	}

@@ -76,3 +76,16 @@ func TestRejectedReportOfTwoMonths(t *testing.T) {
 		}
 	}
 }
+
+// The page reaches back as far as the engine does.
+func TestRejectOldestDay(t *testing.T) {
+	b, project := stocked(t) // 30 scans on November 23
+	b.Time = b.Time.AddDate(0, 0, 35)
+	b.uses(project, license.Scan, 1, 5)
+	v := b.as(access.RoleAdmin)
+	path := "/devices/" + deviceName(1) + "/reject-use"
+	v.page(path + "?from=2026-11-23&to=2026-11-23").has("Choose the 30 of")
+	asked := v.post(path, "all", "yes")
+	asked.has("Reject 35 scans or pages?", "2 reports of")
+	v.done(path, "all", "yes", "newest", hidden(t, asked, "newest")[0]).has("35 scans or pages are rejected")
+}

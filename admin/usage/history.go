@@ -16,6 +16,9 @@ const NotKnown = "not known"
 // HistoryDays is for how many days single records are kept.
 const HistoryDays = 35
 
+// HistoryDaysMax counts today too. Reports of all these days can be rejected.
+const HistoryDaysMax = HistoryDays + 1
+
 // timeline says which part of the past is known at a moment.
 type timeline struct {
 	now, beginning int64 // unix seconds; nothing was counted before the beginning
