@@ -89,9 +89,8 @@ func (x *pageRequest) reports() (*rejectPage, error) {
 	if err != nil {
 		return p, err
 	}
-	to := x.Now().UTC().Truncate(24 * time.Hour)
-	from := to.AddDate(0, 0, 1-admin.HistoryDaysMax)
-	if err := cmp.Or(readDay(p.From, "from", &from), readDay(p.To, "to", &to)); err != nil {
+	from, to, err := p.readDays(x.Now())
+	if err != nil {
 		return p, err
 	}
 	if from.Format(time.DateOnly) < history.KnownFrom {
@@ -179,6 +178,18 @@ func (x *pageRequest) reject(p *rejectPage, in admin.UseToReject) error {
 		in.Reports = append(in.Reports, p.Reports[i].Choice())
 	}
 	return x.api.Change(http.MethodPost, pages.At("devices", p.UUID, "reject-use"), in, &p.Result)
+}
+
+// readDays returns the first and the last day of the form.
+func (p *rejectPage) readDays(now time.Time) (from, to time.Time, err error) {
+	if err := cmp.Or(readDay(p.From, "from", &from), readDay(p.To, "to", &to)); err != nil {
+		return from, to, err
+	}
+	if !to.IsZero() && from.After(to) {
+		return from, to, web.Invalid("from", "From is after To. Choose an earlier From or a later To")
+	}
+	today := now.UTC().Truncate(24 * time.Hour)
+	return cmp.Or(from, today.AddDate(0, 0, 1-admin.HistoryDaysMax)), cmp.Or(to, today), nil
 }
 
 // readDay reads a day that somebody typed; none is the zero time.

@@ -89,3 +89,15 @@ func TestRejectOldestDay(t *testing.T) {
 	asked.has("Reject 35 scans or pages?", "2 reports of")
 	v.done(path, "all", "yes", "newest", hidden(t, asked, "newest")[0]).has("35 scans or pages are rejected")
 }
+
+func TestRejectFromAfterTo(t *testing.T) {
+	b, _ := stocked(t)
+	v := b.as(access.RoleAdmin)
+	path := "/devices/" + deviceName(1) + "/reject-use"
+	list := v.page(path + "?from=2026-11-23&to=2026-11-22")
+	list.has(`id="reports-error">`, "From is after To.")
+	list.lacks("No report")
+	refused := v.post(path, "all", "yes", "from", "2026-11-23", "to", "2026-11-22")
+	refused.has("From is after To.")
+	refused.lacks("alert-danger")
+}
