@@ -31,6 +31,7 @@ type rejectPage struct {
 	Chosen    bool           // single ones of them
 	Problem   string
 	KnownFrom string // see [admin.RecordList]
+	TooOld    string // says which use stays, if From is empty or before the first day that can be rejected
 
 	First, Newest time.Time // the first and the last second in which the reports arrived
 	Result        admin.RejectedUse
@@ -55,6 +56,18 @@ func (p *rejectPage) Unlisted() uint64 {
 		uses -= min(uses, uint64(r.Count))
 	}
 	return uses
+}
+
+// Days names the days of UTC that the page covers.
+func (p *rejectPage) Days() string {
+	first, last := words.Day(p.First), words.Day(p.Newest)
+	switch {
+	case first == last:
+		return "on " + first
+	case p.First.After(p.Newest):
+		return "on or after " + first
+	}
+	return "from " + first + " to " + last
 }
 
 // Key names a report in a form.
@@ -180,7 +193,7 @@ func (x *pageRequest) reject(p *rejectPage, in admin.UseToReject) error {
 	return x.api.Change(http.MethodPost, pages.At("devices", p.UUID, "reject-use"), in, &p.Result)
 }
 
-// readDays returns the first and the last day of the form.
+// readDays returns the first and the last day of the form, without the days that are too old to reject.
 func (p *rejectPage) readDays(now time.Time) (from, to time.Time, err error) {
 	if err := cmp.Or(readDay(p.From, "from", &from), readDay(p.To, "to", &to)); err != nil {
 		return from, to, err
@@ -189,7 +202,15 @@ func (p *rejectPage) readDays(now time.Time) (from, to time.Time, err error) {
 		return from, to, web.Invalid("from", "From is after To. Choose an earlier From or a later To")
 	}
 	today := now.UTC().Truncate(24 * time.Hour)
-	return cmp.Or(from, today.AddDate(0, 0, 1-admin.HistoryDaysMax)), cmp.Or(to, today), nil
+	oldest := today.AddDate(0, 0, 1-admin.HistoryDaysMax)
+	if from.Before(oldest) {
+		from, p.TooOld = oldest, "use that was reported before "+words.Day(oldest)+" can no longer be rejected"
+	}
+	to = cmp.Or(to, today)
+	if to.Before(oldest) {
+		return from, to, web.Invalid("to", "%s. Choose a later To", p.TooOld)
+	}
+	return from, to, nil
 }
 
 // readDay reads a day that somebody typed; none is the zero time.

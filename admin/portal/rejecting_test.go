@@ -19,7 +19,7 @@ func TestRejectChosenReport(t *testing.T) { // [SCAN-3]
 	v := b.as(access.RoleAdmin)
 	path := "/devices/" + deviceName(1) + "/reject-use"
 	v.post(path).has("Choose the reports")
-	v.page(path + "?from=2031-01-01").has("No report of these days")
+	v.page(path + "?from=2031-01-01").has("No report that arrived")
 	v.page(path + "?from=soon").lacks(`name="report"`)
 	reports := hidden(t, v.page(path), "report") // newest first
 	asked := v.post(path, "report", reports[0])
@@ -100,4 +100,22 @@ func TestRejectFromAfterTo(t *testing.T) {
 	refused := v.post(path, "all", "yes", "from", "2026-11-23", "to", "2026-11-22")
 	refused.has("From is after To.")
 	refused.lacks("alert-danger")
+}
+
+func TestRejectDaysThatAreTooOld(t *testing.T) {
+	b, project := stocked(t) // 30 scans on November 23
+	b.Time = time.Date(2027, 1, 4, 12, 0, 0, 0, time.UTC)
+	v := b.as(access.RoleAdmin)
+	path := "/devices/" + deviceName(1) + "/reject-use"
+	const note = "Use that was reported before 30 Nov 2026 can no longer be rejected."
+	for _, days := range []string{"", "?from=2026-11-01", "?from=2026-11-01&to=2026-11-29", "?to=2026-11-29"} {
+		list := v.page(path + days)
+		list.has(note)
+		list.lacks("these days")
+	}
+	v.page(path + "?from=2026-11-01&to=2026-11-30").has("No report that arrived on 30 Nov 2026 counts")
+	b.uses(project, license.Scan, 1, 5)
+	asked := v.post(path, "all", "yes", "from", "2026-11-01")
+	asked.has("Reject 5 scans or pages?", "from 30 Nov 2026, 00:00", note)
+	v.post(path, "all", "yes", "from", "2026-11-30").lacks(note)
 }
