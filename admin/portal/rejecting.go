@@ -179,8 +179,9 @@ func (x *pageRequest) chosenUse() (*rejectPage, error) {
 		return nil, err
 	}
 	if p.Result.Uses() == 0 {
+		advice := cmp.Or(p.Result.RemainingText(), "choose other days")
 		return nil, pages.Problem(http.StatusUnprocessableEntity, "invalid", "",
-			"These days have no use that can be rejected. Choose other days.")
+			"These days have no use that can be rejected. "+words.Sentence(advice))
 	}
 	return p, nil
 }

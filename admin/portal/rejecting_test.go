@@ -119,3 +119,18 @@ func TestRejectDaysThatAreTooOld(t *testing.T) {
 	asked.has("Reject 5 scans or pages?", "from 30 Nov 2026, 00:00", note)
 	v.post(path, "all", "yes", "from", "2026-11-30").lacks(note)
 }
+
+// A late report is rejected with the day of its arrival, so the day of its use has nothing to reject.
+func TestNothingToRejectSaysWhatRemains(t *testing.T) {
+	b, project := stocked(t)
+	b.Time = time.Date(2026, 12, 2, 12, 0, 0, 0, time.UTC)
+	a := b.uses(project, license.Scan, 9, 0)
+	yesterday := uint32(b.Time.AddDate(0, 0, -1).Unix() / protocol.SlotSeconds)
+	b.device(project, protocol.Request{
+		Kind: protocol.KindReport, ID: 2, UUID: [16]byte{9}, Stream: a.Stream, Token: a.Token, Seq: a.Seq + 1, Item: a.Item,
+		Lines: []protocol.Line{{Slot: yesterday, Count: 8}},
+	})
+	v := b.as(access.RoleAdmin)
+	v.post("/devices/"+deviceName(9)+"/reject-use", "all", "yes", "from", "2026-12-01", "to", "2026-12-01").
+		has("no use that can be rejected", "8 uses of the device stay charged")
+}
