@@ -97,7 +97,7 @@ func showStatistics(t *table, v *admin.Statistics) {
 // summaryRow has the sum of each line, or its peak where a sum would count the same devices again.
 func summaryRow(v *admin.Statistics) []any {
 	name := "total"
-	if v.Measure == "devices" {
+	if v.Measure == "devices" || v.Measure == "concurrency" {
 		name = "peak"
 	}
 	row := []any{name}

@@ -18,6 +18,16 @@ func TestDevicesAreNotSummedOverDays(t *testing.T) {
 	}
 }
 
+func TestConcurrencyEndsWithItsPeak(t *testing.T) {
+	lines := []admin.DataLine{{Values: []uint64{20, 24, 22}, Total: 24}} // the API never accumulates peaks
+	for _, accumulated := range []bool{false, true} {
+		row := summaryRow(&admin.Statistics{Measure: "concurrency", Accumulated: accumulated, Series: lines})
+		if got := fmt.Sprint(row); got != "[peak 24]" {
+			t.Errorf("accumulated %v: ends with %s, want the peak of 24", accumulated, got)
+		}
+	}
+}
+
 func TestLastUse(t *testing.T) {
 	day := time.Date(2026, 11, 23, 0, 0, 0, 0, time.UTC)
 	for want, at := range map[string]time.Time{
