@@ -106,9 +106,6 @@ func (r *ItemReport) Shown(field, text string) string {
 	return NotKnown
 }
 
-// UsedEarlier is Earlier, 0 if it is missing.
-func (r *ItemReport) UsedEarlier() uint64 { return *cmp.Or(r.Earlier, new(uint64)) }
-
 // RefusedText is Refused, and whether there may be more.
 func (r *ItemReport) RefusedText() string {
 	switch {
