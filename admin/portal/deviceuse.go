@@ -28,6 +28,7 @@ type useOrder struct {
 
 var useOrders = []struct{ sort, title string }{
 	{"uses", "Most uses"}, {"held", "Longest held"}, {"waited", "Longest waits"}, {"refusals", "Most refusals"},
+	{"disputed", "Most disputed"},
 }
 
 // useTable reads the first rows for the page at a path. filter has the names and values of the API's parameters.
@@ -36,6 +37,9 @@ func (x *pageRequest) useTable(path, covers string, rows int, filter ...string) 
 	query := "device-use" + pages.Query(append(filter, "sort", sort)...)
 	t = useTable{UseByDevice: &admin.UseByDevice{}, Covers: covers, Export: "api/v1/" + query + "&format=spreadsheet"}
 	for _, c := range useOrders {
+		if c.sort == "disputed" && sort != c.sort {
+			continue // disputes are rare, and an item that has some links here
+		}
 		link := x.R.URL.Query()
 		link.Set("sort", c.sort)
 		t.Orders = append(t.Orders, useOrder{c.title, path + "?" + link.Encode() + "#by-device", c.sort == sort})

@@ -53,3 +53,11 @@ func TestRefusedValueStaysText(t *testing.T) {
 		v.page(path).has("asked for product “&lt;b&gt;CAD”; licensed: DBR")
 	}
 }
+
+// An item with disputed uses links to this order.
+func TestTabOfDisputedUse(t *testing.T) {
+	b, _ := stocked(t)
+	v := b.as(access.RoleViewer)
+	v.page("/report?period=term&sort=disputed").has(`aria-current="true">Most disputed`)
+	v.page("/report?period=term").lacks("Most disputed")
+}
