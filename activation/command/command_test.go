@@ -20,3 +20,17 @@ func TestObjectsInLists(t *testing.T) {
 		t.Errorf("%q, want %q", out.String(), want)
 	}
 }
+
+func TestUseShowsIdleSeats(t *testing.T) {
+	var out strings.Builder
+	answer := `{"items": [{"id": "cad", "seats": {"holders": [
+		{"label": "old PC", "lastSeen": "2026-11-23T09:00:00Z", "idleSeconds": 180},
+		{"label": "new PC", "lastSeen": "2026-11-23T09:00:00Z"}]}}]}`
+	if err := printUse(tabwriter.NewWriter(&out, 0, 0, 2, ' ', 0), []byte(answer)); err != nil {
+		t.Fatal(err)
+	}
+	got := out.String()
+	if !strings.Contains(got, "2026-11-23  old PC  idle for 3 minutes\n") || strings.Count(got, "idle") != 1 {
+		t.Errorf("got\n%s\nwant the idle time after the label of the old PC alone", got)
+	}
+}

@@ -85,11 +85,12 @@ func printUse(w *tabwriter.Writer, answer []byte) error {
 			continue
 		}
 		for _, h := range it.Seats.Holders { // a label has no control characters
-			devices += fmt.Sprintf("%s\t%s\t%s\t%s\n", it.ID, h.Device, h.LastSeen.Format(time.DateOnly), h.Label)
+			seen := h.LastSeen.Format(time.DateOnly)
+			devices += fmt.Sprintf("%s\t%s\t%s\t%s\t%s\n", it.ID, h.Device, seen, h.Label, h.IdleText())
 		}
 	}
 	if devices != "" {
-		fmt.Fprint(w, "\nITEM\tDEVICE\tLAST SEEN\tLABEL\n", devices)
+		fmt.Fprint(w, "\nITEM\tDEVICE\tLAST SEEN\tLABEL\tSTATE\n", devices)
 	}
 	return w.Flush()
 }
