@@ -58,9 +58,13 @@ func nestedHint(path string) string {
 func checkMovedByParent(path string) error {
 	parent, name := filepath.Split(filepath.Clean(path))
 	kept := filepath.Join(parent, inplace.KeptFolder)
+	former := []string{beforeRestore(parent)}
 	restores, _ := os.ReadDir(kept) // usually there is no such folder
 	for _, e := range restores {
-		if moved := filepath.Join(kept, e.Name(), name); isDataDir(moved) {
+		former = append(former, filepath.Join(kept, e.Name()))
+	}
+	for _, dir := range former {
+		if moved := filepath.Join(dir, name); isDataDir(moved) && isDataDir(parent) {
 			return fmt.Errorf("a restore into %s has moved %s to %s: name %[1]s with --data or MUSTER_DATA",
 				filepath.Clean(parent), path, moved)
 		}

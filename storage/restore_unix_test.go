@@ -90,6 +90,19 @@ func TestVolumeWithTwoDirectories(t *testing.T) {
 	wantError(t, err, "name "+b.path+" with --data")
 }
 
+func TestNoNewServerWhereARestoreMovedOneAway(t *testing.T) {
+	b := newBed(t)
+	backup, inner := b.backup(), filepath.Join(b.path, "restored")
+	b.close()
+	for _, path := range []string{inner, b.path} {
+		if _, err := Restore(bytes.NewReader(backup), path, true, verifyOptions(), accept); err != nil {
+			t.Fatal(err)
+		}
+	}
+	_, err := OpenDir(inner)
+	wantError(t, err, "name "+b.path+" with --data")
+}
+
 func TestEmptyVolumeWithRestoredFolder(t *testing.T) {
 	volume := t.TempDir()
 	inner := filepath.Join(volume, "restored")

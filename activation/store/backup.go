@@ -2,6 +2,7 @@ package store
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"database/sql"
 	"errors"
@@ -137,14 +138,21 @@ func Check(ctx context.Context, path string, further ...func(*Tx) error) error {
 		return err
 	}
 	p, err := newPool(path, "ro", 1)
-	if err != nil {
-		return fmt.Errorf("%s is damaged, or no database of an activation server: %w", path, err)
+	if err == nil {
+		err = p.run(ctx, "BEGIN", func(tx *Tx) error { return check(tx, further...) })
+		_ = p.close() // it has only read
 	}
-	defer p.close()
-	if err := p.run(ctx, "BEGIN", func(tx *Tx) error { return check(tx, further...) }); err != nil {
-		return fmt.Errorf("%s is damaged, or no database of an activation server: %w", path, err)
+	if err == nil {
+		return nil
 	}
-	return nil
+	file, unreadable := os.Open(path) // SQLite does not say why it can't open a file
+	if unreadable == nil {
+		file.Close()
+	}
+	if cause := cmp.Or(unreadable, ctx.Err()); cause != nil {
+		return fmt.Errorf("%s could not be checked: %w", path, cause)
+	}
+	return fmt.Errorf("%s is damaged, or no database of an activation server: %w", path, err)
 }
 
 func check(tx *Tx, further ...func(*Tx) error) error {

@@ -203,6 +203,8 @@ var writtenIn = map[string]string{
 	"unknown format version":                             "storage/journal/open.go",
 	"use the muster version that wrote it":               "storage/manifest.go",
 	"a write was lost":                                   "storage/store.go",
+	"a restore into":                                     "storage/nested.go",
+	"a restore is not finished":                          "internal/inplace/inplace.go",
 	"is cut short":                                       "storage/store.go",
 	"of its manifest":                                    "storage/store.go",
 	"of the manifest are there":                          "storage/store.go",

@@ -65,6 +65,8 @@ var procedures = map[string]step{
 
 	"activation server: restore": all(selling(today), vendorBackup, vendorRestore, said("systemctl start muster-vendor"),
 		hangUp("muster-vendor"), sellsOn),
+	"activation server: unreadable backup": all(selling(today), vendorBackup,
+		refused(sudo("runuser -u nobody -- muster-vendor restore /backups/activation.db --data /tmp/new")), said("could not be checked")),
 	"activation server: new machine": all(selling(today), vendorBackup, on('b'), installVendor(today),
 		carry('a', "/backups/activation.db"), carry('a', "/backups/secrets.key"), vendorRestore, sellsOn),
 	"activation server: move the data": all(selling(today), sudo(`systemctl stop muster-vendor

@@ -46,6 +46,15 @@ var startRows = []row{{
 	advice: remedies{"name an empty or new one": all(withoutSetting("data"), setting("data: "+data+"new"))},
 	then:   beginsAnew,
 }, {
+	name: "replaced inner directory", start: "a restore into",
+	given:  all(restoreInside, restore, stopService, withoutSetting("data"), setting("data: "+data+"restored")),
+	manual: remedies{"set `data` to that directory": all(withoutSetting("data"), setting("data: "+data))},
+}, {
+	name: "unfinished restore", start: "a restore is not finished",
+	given: sudo("muster restore " + tuesday + " --data checked; install -d " + data + ".muster-restoring; mv checked " + data +
+		".muster-restoring/; chown -R muster " + data + ".muster-restoring/checked"),
+	advice: remedies{"remove the cause": sudo("chown muster " + data + ".muster-restoring")},
+}, {
 	name: "cluster's backup", start: "and not which node it is", given: all(startService, clusterBackup, refused(restore)),
 	advice: remedies{"muster cluster recover": recoverOn('a')},
 }, {

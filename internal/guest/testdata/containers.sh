@@ -5,7 +5,7 @@
 . ./steps.sh
 manual=~/archive/docs PATH=~/archive:$PATH
 export COMPOSE_PROGRESS=quiet BUILDKIT_PROGRESS=quiet
-trap '[ $? = 0 ] || for id in $(docker ps -aq); do docker logs --tail 20 "$id"; done' EXIT
+trap '[ $? = 0 ] || docker ps -aq | xargs -rn 1 docker logs --tail 20' EXIT
 
 # printed PAGE HEADING [N]: the commands of a code block, one in each line.
 printed() { block "$@" | sed -z 's/\\\n *//g; s/&&\n */\&\& /g' | sed -E 's/^[$#] //; s/=HOST\b/=guest/g; s/license-a/guest/g'; }
@@ -91,7 +91,7 @@ first_start() {
   cd archive
   follow < <(printed INSTALL.md 'In a container')
   sign_license licenses/acme.lic
-  { sleep 30 && echo y && sleep 5; } | script -qec "$(printed INSTALL.md 'In a container' 2 | head -n 1)" /dev/null
+  script -qec "$(printed INSTALL.md 'In a container' 2 | head -n 1)" /dev/null < <(while echo y; do sleep 5; done 2>/dev/null)
   eval "$(printed INSTALL.md 'In a container' 2 | tail -n 1)" >~/key
   says 'passed +udp' pc muster check ~/key --timeout 60s
   use 7
@@ -194,7 +194,7 @@ limit_memory() {
 
 ready() { eventually docker exec muster /muster token list; }
 
-released_lines() { manual=~/released/docs printed INSTALL.md 'In a container' "$1" | sed 's/$(git rev-parse HEAD)/0123/'; }
+released_lines() { manual=~/released/docs printed INSTALL.md 'In a container' "$1" | sed 's/.(git rev-parse HEAD)/0123/'; }
 
 # start_released [OPTION...]: a new container by the start line of 1.1.0.
 start_released() {
