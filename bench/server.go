@@ -168,7 +168,9 @@ func (s *Server) Restart(o ServerOptions) (err error) {
 		}
 	}
 	args := append([]string{o.Binary, "serve", "--data", s.DataDir(), "--vendor-key", s.VendorKey(),
-		"--listen", cmp.Or(s.addr, host+":0"), "--admin", host + ":0", "--binding", "key", "--log-level", "warn"}, o.Args...)
+		"--listen", cmp.Or(s.addr, host+":0"), "--admin", host + ":0", "--binding", "key", "--log-level", "warn",
+		"--admin-tls=false", // the image's environment turns it on
+	}, o.Args...)
 	args = append(slices.Clone(o.Under), args...)
 	cmd := exec.Command(args[0], args[1:]...)
 	cmd.Stderr = o.Stderr

@@ -156,6 +156,7 @@ func TestDemoShowsCompany(t *testing.T) {
 // The demo keeps the directory that was named, and does not write into the data of another server.
 func TestDemoInNamedDirectory(t *testing.T) {
 	proof.Long(t)
+	t.Setenv("MUSTER_ADMIN_TLS", "true") // as in the image
 	dir := t.TempDir()
 	out, err := exec.Command(built(t), "demo", "--dir", dir, "--devices", "1", "--duration", "1ms").CombinedOutput()
 	if err != nil || !strings.Contains(string(out), "both sides agree") {

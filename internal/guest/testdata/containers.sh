@@ -262,6 +262,7 @@ without_compose() {
   docker exec muster muster key 200001-100001 >~/key
   use 3
   counted 3
+  says 'both sides agree' docker run --rm muster demo --devices 1 --duration 1s
   remove_all
 }
 
@@ -294,15 +295,16 @@ shop() {
   local host_backup vendor_backup
   cd archive/deploy/shop
   sed "s/^PASSPHRASE=.*/PASSPHRASE='a passphrase of a test'/" env.example >.env
-  printed guides/selling-online.md 'With Compose' | head -n 2 | sed 's/ caddy$//' | sudo bash -ex
+  printed guides/selling-online.md 'With Compose' | head -n 2 | sed 's/ caddy$//' | sudo -E bash -ex
   docker compose exec -T host muster token create --name vendor --scope write | vendor host add host1 --address http://127.0.0.1:48080
   vendor customer set 1001 --name Earlier
-  host_backup=$(docker compose exec -T host muster backups now) vendor_backup=$(vendor backups now)
+  host_backup=$(docker compose exec -T host muster backups now | grep -o 'muster-.*zst')
+  vendor_backup=$(vendor backups now | grep -oE '[^ ]+\.db')
   vendor customer set 1002 --name Later
   sudo cp /srv/muster-vendor/muster-vendor-data/secrets.key .
   printed guides/selling-online.md 'With Compose' 2 |
-    sed "s/HOST-BACKUP.tar.zst/${host_backup%%:*}/; s/VENDOR-BACKUP.db/${vendor_backup%%:*}/; s/up --wait .*/up --wait vendor host/" >restore.sh
-  sudo bash -ex restore.sh
+    sed "s/HOST-BACKUP.tar.zst/$host_backup/; s/VENDOR-BACKUP.db/$vendor_backup/; s/up --wait .*/up --wait vendor host/" >restore.sh
+  sudo -E bash -ex restore.sh
   says Earlier vendor customer list
   refused grep Later "$output"
   vendor host check host1
