@@ -94,7 +94,7 @@ type Config struct {
 	AlertLinkLocal bool
 	Offline        bool // no vendor is contacted [LINK-5]
 	MetricsToken   bool // /metrics asks for a token from this machine too
-	MetricsOpen    bool // the port Metrics has no TLS, and asks nobody for a token
+	MetricsOpen    bool // serve the port Metrics without TLS and without a token
 	MetricsItems   *int // /metrics has series for so many of the fullest items, and for no project; nil: for all
 
 	Presets admin.Presets // licenses and addresses that come from the settings [TOOL-3]

@@ -78,6 +78,12 @@ func TestVerify(t *testing.T) {
 func TestVerifyCannotCheck(t *testing.T) {
 	b := newBed(t)
 	b.close()
+	if err := os.RemoveAll(filepath.Join(b.path, "state")); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := Verify(b.path, verifyOptions()); err == nil || errors.Is(err, ErrUnchecked) {
+		t.Errorf("a missing state is damage, got %v", err)
+	}
 	if err := os.WriteFile(filepath.Join(b.path, "FORMAT"), formatLine(99), 0o600); err != nil {
 		t.Fatal(err)
 	}

@@ -72,10 +72,10 @@ func OpenDir(path string) (*Dir, error) {
 	return d, nil
 }
 
-// HasJournal says whether a server has run in a directory.
-func HasJournal(path string) bool {
+// HasData says whether a server has run in a directory, or its next start finishes a restore.
+func HasData(path string) bool {
 	segments, _ := filesWith(filepath.Join(path, "journal"), ".log") // a start reports what can't be read
-	return len(segments) > 0
+	return len(segments) > 0 || entriesOf(path).Pending()
 }
 
 // take locks the directory for this process, or with others that only read it.

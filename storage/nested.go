@@ -29,14 +29,17 @@ func Nested(path string) (list []string) {
 	return list
 }
 
-// RestoredInside returns the folder of a directory that got the latest restore, "" if there is none.
+// RestoredInside returns the folder of a directory that got the latest restore, "" if there is none. A backup that was
+// only restored there to check it does not count.
 func RestoredInside(path string) (latest string) {
 	var newest int64
 	for _, inner := range Nested(path) {
-		var restored int64
+		var restored int64 // the first versions did not record a restore
 		if f, err := (&Dir{Path: inner}).readIdentity(); err == nil && len(f.Restores) > 0 {
 			restored = f.Restores[len(f.Restores)-1].Time
-		} else if filepath.Base(inner) != advisedFolder { // the first versions did not record a restore
+		}
+		served := exists(filepath.Join(inner, "local.token")) // each start writes it, and no restore does
+		if filepath.Base(inner) != advisedFolder && (restored == 0 || !served) {
 			continue
 		}
 		if latest == "" || restored > newest {

@@ -100,12 +100,9 @@ func (r restoring) byRename() (before string, err error) {
 	return before, journal.Dir(filepath.Dir(r.path)).SyncDir()
 }
 
-// backupsFolder is the default place of the backups that a server writes itself.
-const backupsFolder = "backups"
-
-// entriesOf is a data directory as package inplace sees it. The server's own backups stay.
+// entriesOf is a data directory as package inplace sees it.
 func entriesOf(path string) inplace.Dir {
-	return inplace.Dir{Path: path, Mark: "FORMAT", Replaces: func(name string) bool { return name != backupsFolder }}
+	return inplace.Dir{Path: path, Mark: "FORMAT", Replaces: func(string) bool { return true }}
 }
 
 // inPlace unpacks the backup inside the directory, and exchanges its entries.

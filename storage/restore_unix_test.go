@@ -103,6 +103,21 @@ func TestNoNewServerWhereARestoreMovedOneAway(t *testing.T) {
 	wantError(t, err, "name "+b.path+" with --data")
 }
 
+func TestCheckedBackupIsNoRestoreInside(t *testing.T) {
+	b := newBed(t)
+	inner := filepath.Join(b.path, "test")
+	if _, err := Restore(bytes.NewReader(b.backup()), inner, false, verifyOptions(), accept); err != nil {
+		t.Fatal(err)
+	}
+	if got := RestoredInside(b.path); got != "" {
+		t.Errorf("%s counts before a server has run in it", got)
+	}
+	makeFiles(t, filepath.Join(inner, "local.token"))
+	if got := RestoredInside(b.path); got != inner {
+		t.Errorf("after a start: got %q, want %q", got, inner)
+	}
+}
+
 func TestEmptyVolumeWithRestoredFolder(t *testing.T) {
 	volume := t.TempDir()
 	inner := filepath.Join(volume, "restored")

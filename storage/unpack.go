@@ -101,7 +101,8 @@ func (u *unpacking) checkRoom(h *tar.Header) error {
 	case h.Size > fileMax:
 		return fmt.Errorf("%w: %q has %d bytes", ErrNotABackup, h.Name, h.Size)
 	case uint64(h.Size)+roomKept > free:
-		return fmt.Errorf("the disk has %d MB left, and %q needs %d MB: restore to another one with --data", free/1e6, h.Name, h.Size/1e6)
+		return fmt.Errorf("the disk has %d MB left, and %q needs %d MB with a reserve: make room, "+
+			"for example by removing what earlier restores kept, or restore to another one with --data", free/1e6, h.Name, (h.Size+roomKept)/1e6)
 	}
 	return nil
 }

@@ -4,8 +4,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"muster/engine"
 	"muster/engine/table"
@@ -82,7 +84,7 @@ func verifyDir(d *Dir, opt Options) (f Found, err error) {
 	opt.Core.Server, opt.Core.TokenKey, opt.Replicated = identity.Public, identity.TokenKey, d.Replicated
 	copied, err := copyState(state, filepath.Dir(filepath.Clean(path)))
 	if err != nil {
-		return f, unchecked(err)
+		return f, err
 	}
 	defer os.RemoveAll(copied)
 	memory, err := allowed(copied) // before Badger makes and removes files there
@@ -199,9 +201,13 @@ func copyState(state, spare string) (string, error) {
 		if err = copyFiles(state, copied); err == nil {
 			return copied, nil
 		}
-		failures = append(failures, errors.Join(err, os.RemoveAll(copied)))
+		_ = os.RemoveAll(copied)
+		if failed, ok := errors.AsType[*fs.PathError](err); ok && strings.HasPrefix(failed.Path, state) {
+			return "", damagedFile(failed.Path, failed.Err)
+		}
+		failures = append(failures, err)
 	}
-	return "", fmt.Errorf("the check needs a copy of %s: %w; set TMPDIR to a folder with room for it", state, failures[0])
+	return "", unchecked(fmt.Errorf("the check needs a copy of %s: %w; set TMPDIR to a folder with room for it", state, failures[0]))
 }
 
 // copyFiles copies the files of a directory, but for Badger's own lock.

@@ -69,7 +69,7 @@ type Restoring struct {
 }
 
 // databaseOf is a data directory as package inplace sees it. A restore replaces only the database, with the logs that
-// SQLite would replay into the backup. The key for secrets and the server's own backups stay.
+// SQLite would replay into the backup. The key for secrets stays.
 func databaseOf(dir string) inplace.Dir {
 	return inplace.Dir{Path: dir, Mark: File, Replaces: func(name string) bool {
 		return slices.Contains([]string{File, File + "-wal", File + "-shm", File + "-journal"}, name)
@@ -111,11 +111,11 @@ func Restore(ctx context.Context, backup, dir string, how Restoring) (before str
 
 // copy writes the database that a backup becomes.
 func (how Restoring) copy(ctx context.Context, backup, to string) error {
-	data, err := os.ReadFile(backup)
+	db, err := connect(backup, "ro") // with its log, which a database in before-restore may have
 	if err != nil {
 		return err
 	}
-	if err := files.Replace(files.OS{}, to, data); err != nil {
+	if err := errors.Join(vacuumInto(ctx, db, to), db.Close()); err != nil {
 		return err
 	}
 	p, err := newPool(to, "rw", 1)
@@ -128,7 +128,7 @@ func (how Restoring) copy(ctx context.Context, backup, to string) error {
 		}
 		return check(tx, how.Check)
 	})
-	return errors.Join(err, p.close())
+	return errors.Join(err, p.close(), files.OS{}.SyncDir(filepath.Dir(to)))
 }
 
 // Check says what is wrong with a database file: with its pages, references, search

@@ -80,6 +80,25 @@ func TestBackupAndRestore(t *testing.T) {
 	}
 }
 
+// The database that a restore has replaced can be restored in turn, with what a killed server left in its log.
+func TestUndoRestore(t *testing.T) {
+	dir, backup := filepath.Join(t.TempDir(), "data"), filepath.Join(t.TempDir(), "backup.db")
+	p := startProcess(t, dir)
+	t.Setenv("MUSTER_VENDOR_DATA", dir)
+	muster(t, 0, "backup", backup, "--data", dir)
+	muster(t, 0, "customer", "set", "123", "--name", "Later")
+	if err := p.Process.Kill(); err != nil {
+		t.Fatal(err)
+	}
+	_ = p.Wait()
+	muster(t, 0, "restore", backup, "--data", dir, "--replace")
+	muster(t, 0, "restore", filepath.Join(dir, "before-restore", "1", "activation.db"), "--data", dir, "--replace")
+	startProcess(t, dir)
+	if said := muster(t, 0, "customer", "list"); !strings.Contains(said, "Later") {
+		t.Errorf("the customer from after the backup is gone: %s", said)
+	}
+}
+
 // A command that changes something changes what it names, and nothing else.
 func TestChangesWhatIsNamed(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "data")

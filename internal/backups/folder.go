@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"muster/internal/files"
+	"muster/internal/inplace"
 )
 
 // Folder holds the backups of one server. Other files in it are ignored, also the backups of other servers.
@@ -44,7 +45,7 @@ func NewFolder(setting, data, server string) *Folder {
 }
 
 // DefaultFolder is the name of the folder in the data directory.
-const DefaultFolder = "backups"
+const DefaultFolder = inplace.BackupsFolder
 
 // File is a complete backup in the folder.
 type File struct {

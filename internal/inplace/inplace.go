@@ -25,8 +25,11 @@ import (
 	"muster/internal/owner"
 )
 
-// KeptFolder is the entry of a data directory that holds what restores have replaced.
-const KeptFolder = "before-restore"
+// Folders of a data directory that a restore leaves in place.
+const (
+	KeptFolder    = "before-restore" // what restores have replaced
+	BackupsFolder = "backups"        // the default place of the server's own backups
+)
 
 const (
 	work     = ".muster-restoring"
@@ -45,7 +48,7 @@ type Dir struct {
 	// Mark is the file by which programs recognize the directory. It leaves first and arrives last, so that those
 	// that don't call [Dir.Finish] never read a mixture.
 	Mark string
-	// Replaces says whether a restore moves an entry out. The lock, lost+found and mount points always stay.
+	// Replaces says whether a restore moves an entry out. The lock, backups, lost+found and mount points always stay.
 	Replaces func(name string) bool
 }
 
@@ -55,7 +58,7 @@ func (d Dir) at(name string) string { return filepath.Join(d.Path, name) }
 func (d Dir) Old() ([]string, error) {
 	names, err := files.OS{}.List(d.Path)
 	return slices.DeleteFunc(names, func(name string) bool {
-		return slices.Contains([]string{files.LockName, "lost+found", work, KeptFolder}, name) ||
+		return slices.Contains([]string{files.LockName, "lost+found", work, KeptFolder, BackupsFolder}, name) ||
 			!d.Replaces(name) || files.IsMountPoint(d.at(name))
 	}), err
 }
@@ -83,6 +86,9 @@ func (d Dir) Restore(fill func(folder string) error) (kept string, err error) {
 
 // commit puts the new content in force.
 func (d Dir) commit(t tree, fill func(folder string) error) error {
+	if err := t.RemoveAll(unpacked); err != nil {
+		return fmt.Errorf("%s is left from a restore that was interrupted: %w; restore as root, or remove it", d.at(unpacked), err)
+	}
 	if err := t.makeDirs(work, unpacked); err != nil {
 		return err
 	}
@@ -144,7 +150,8 @@ func (d Dir) finish(t tree) (kept string, err error) {
 	if kept, err = d.moveIn(t); err != nil {
 		return "", d.unfinished(err)
 	}
-	return kept, errors.Join(t.RemoveAll(work), t.sync("."))
+	_ = t.RemoveAll(work) // what root had unpacked when it was killed must not keep the service from starting
+	return kept, t.sync(".")
 }
 
 func (d Dir) unfinished(err error) error {

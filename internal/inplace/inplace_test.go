@@ -15,7 +15,7 @@ import (
 type content map[string]string
 
 var (
-	stays = content{"lock": "", "lost+found/x": "", "backups/monday": "backup"}
+	stays = content{"lock": "", "lost+found/x": "", "backups/monday": "backup", "secret": "key"}
 	first = content{"A": "1", "MARK": "1", "journal/1.log": "1", "only-first": "1"}
 	next  = content{"A": "2", "MARK": "2", "journal/2.log": "2"}
 )
@@ -52,7 +52,7 @@ func must(t *testing.T, err error) {
 }
 
 func dirWith(t *testing.T, parts ...content) Dir {
-	d := Dir{Path: t.TempDir(), Mark: "MARK", Replaces: func(name string) bool { return name != "backups" }}
+	d := Dir{Path: t.TempDir(), Mark: "MARK", Replaces: func(name string) bool { return name != "secret" }}
 	must(t, join(parts...).write(d.Path))
 	return d
 }

@@ -110,7 +110,7 @@ var arrows = map[string][]string{
 	"admin/access":             {"admin/audit", "admin/objects", "engine", "engine/catalog", "internal/accounts", "internal/web"},
 	"admin/alerts":             {"internal/outbound", "license", "internal/words", "internal/problems"},
 	"admin/audit":              {"admin/objects", "engine", "engine/catalog", "internal/chain", "internal/web"},
-	"internal/backups":         {"internal/files", "internal/accounts", "internal/problems", "internal/web"},
+	"internal/backups":         {"internal/files", "internal/accounts", "internal/inplace", "internal/problems", "internal/web"},
 	"internal/manpages":        {"internal/build"},
 	"internal/monitoring":      {"internal/backups", "internal/problems", "internal/web"},
 	"admin/usage":              {"admin/alerts", "admin/objects", "engine", "engine/catalog", "internal/forecast", "internal/quota", "internal/web", "license", "protocol"},

@@ -46,7 +46,7 @@ type Config struct {
 	Proxies       []netip.Prefix // networks of proxies whose X-Forwarded-For is believed
 	Metrics       string         // host:port for health and metrics alone, "": the admin API's
 	MetricsToken  bool           // /metrics asks for a token from this machine too
-	MetricsOpen   bool           // the port Metrics has no TLS, and asks nobody for a token
+	MetricsOpen   bool           // serve the port Metrics without TLS and without a token
 	MetricsItems  *int           // see [metrics.Selection]; nil: all
 	AlertInterval time.Duration
 	// AlertLinkLocal lets mails and webhooks go to link-local and metadata addresses.

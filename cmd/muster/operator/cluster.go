@@ -194,8 +194,8 @@ func (u unattended) invitation(args []string, data, name string) (invitation, re
 	switch {
 	case strings.TrimSpace(text) == firstWord, errors.Is(err, fs.ErrNotExist) && name == u.first:
 		return "", "node " + name + " begins the cluster", nil
-	case errors.Is(err, fs.ErrNotExist) && storage.HasJournal(data):
-		return "", data + " belongs to a single server", nil
+	case errors.Is(err, fs.ErrNotExist) && storage.HasData(data):
+		return "", data + " has a server's data already", nil
 	case errors.Is(err, fs.ErrNotExist):
 		return "", "", fmt.Errorf("there is no invitation for node %s: put what \"muster cluster invite\" prints into %s; "+
 			"only to begin a new cluster, write the word %q there", name, u.file, firstWord)

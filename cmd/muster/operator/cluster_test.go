@@ -54,7 +54,7 @@ func TestJoinUnattended(t *testing.T) {
 		t.Fatal(err)
 	}
 	write(filepath.Join(data, "journal", "0000000000000001.log"), "")
-	if out, err := run(t, join("c")...); err != nil || !strings.Contains(out, "belongs to a single server") {
+	if out, err := run(t, join("c")...); err != nil || !strings.Contains(out, "has a server's data already") {
 		t.Errorf("a server that has run, without an invitation: %q, %v", out, err)
 	}
 	write(filepath.Join(data, "FORMAT"), "muster data directory, format 2\n")

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"text/tabwriter"
 	"time"
@@ -93,7 +94,7 @@ func restore(cmd *cobra.Command, file, identity, data string, replace bool, opt 
 // showReplaced says what the former data directory still holds.
 func showReplaced(out io.Writer, data, before string) {
 	fmt.Fprintf(out, "the old content of %s is in %s now\n", data, before)
-	if folder := filepath.Join(before, backups.DefaultFolder); remote.Exists(folder) {
+	for _, folder := range backupFolders(before) {
 		fmt.Fprintf(out, "the server's backups are in %s; move them before you remove that directory\n", folder)
 	}
 	if inner := storage.RestoredInside(before); inner != "" {
@@ -106,6 +107,17 @@ func showReplaced(out io.Writer, data, before string) {
 			fmt.Fprintf(out, "%s was a link to %s; the restored server does not use that place\n", e.Name(), target)
 		}
 	}
+}
+
+// backupFolders lists the folders with backups in a former data directory.
+func backupFolders(before string) (folders []string) {
+	for _, pattern := range []string{"*/*.tar.zst", "*/" + backups.DefaultFolder + "/*.tar.zst"} {
+		found, _ := fs.Glob(os.DirFS(before), pattern) // the patterns are valid
+		for _, file := range found {
+			folders = append(folders, filepath.Join(before, filepath.Dir(file)))
+		}
+	}
+	return slices.Compact(folders)
 }
 
 // recoverCommand lets a server begin again whose journal is lost. It needs no server.
