@@ -33,10 +33,9 @@ CMD ["serve"]
 # The health check is in the Compose file: a witness has no admin port, and Swarm would end it as unhealthy.
 FROM base
 COPY --from=build /src/bin/muster /muster
-COPY --from=build /empty /etc/muster
 # The key alone binds: a container has no machine. The admin API is reached from outside of the container, so under TLS.
-# Only license files that don't contain their vendor's key need one in /etc/muster.
-ENV MUSTER_DATA=/data MUSTER_BINDING=key MUSTER_ADMIN=:48080 MUSTER_ADMIN_TLS=true MUSTER_VENDOR_KEY=/etc/muster/
+# Only license files that don't contain their vendor's key need vendor.pub; the dash lets it be missing.
+ENV MUSTER_DATA=/data MUSTER_BINDING=key MUSTER_ADMIN=:48080 MUSTER_ADMIN_TLS=true MUSTER_VENDOR_KEY=-/etc/muster/vendor.pub
 VOLUME /data
 EXPOSE 4808/tcp 4808/udp 48080/tcp
 STOPSIGNAL SIGTERM

@@ -166,9 +166,7 @@ func (e *encryption) read(s *session) ([]age.Recipient, error) {
 	case e.passphrase && len(e.recipients) > 0:
 		return nil, remote.Usage("give --passphrase or --recipient, not both")
 	case e.passphrase:
-		if err := checkScryptMemory("encrypt with --recipient, or raise the limit"); err != nil {
-			return nil, err
-		}
+		warnOfMemory(s.notice, "raise the limit, or encrypt with --recipient")
 		passphrase, err := s.newPassword("passphrase of the backup: ")
 		if err != nil {
 			return nil, err
@@ -200,13 +198,12 @@ const scryptMax = 18
 // passphraseMemory is the smallest memory limit that has room for that work beside a small server.
 const passphraseMemory = 512 << 20
 
-// checkScryptMemory refuses work for which Linux would kill this command, or the server in the same container.
-func checkScryptMemory(remedy string) error {
+// warnOfMemory explains a kill beforehand. It is no refusal, since swap or a smaller margin may be enough.
+func warnOfMemory(w io.Writer, remedy string) {
 	if limit := memory.Limit(); limit > 0 && limit < passphraseMemory {
-		return fmt.Errorf("a passphrase needs a memory limit of %d MiB, and this container or service has %d MiB: %s",
-			passphraseMemory>>20, limit>>20, remedy)
+		fmt.Fprintf(w, "warning: a passphrase takes about 300 MiB, and the memory limit here is %d MiB; if this command is killed, %s\n",
+			limit>>20, remedy)
 	}
-	return nil
 }
 
 // identityMax bounds a file of identities; age reads no more either.
@@ -256,9 +253,7 @@ func (p passphraseOf) Unwrap(stanzas []*age.Stanza) (key []byte, err error) {
 	if len(stanzas) != 1 || stanzas[0].Type != "scrypt" {
 		return nil, age.ErrIncorrectIdentity
 	}
-	if err := checkScryptMemory("raise the limit for this command"); err != nil {
-		return nil, err
-	}
+	warnOfMemory(p.cmd.ErrOrStderr(), "raise the limit")
 	passphrase, err := input.AskSecret(p.cmd.InOrStdin(), p.cmd.ErrOrStderr(), "passphrase of the backup: ")
 	if err != nil {
 		return nil, err

@@ -134,15 +134,22 @@ func VendorKeys(paths []string) (*license.KeyRing, error) {
 }
 
 // keyFiles puts the .pub files of each folder in its place. An empty folder is no fault: a container's may be optional.
+// As in systemd's units, a "-" before an absolute path lets it be missing.
 func keyFiles(paths []string) (files []string) {
 	for _, path := range paths {
+		if strings.HasPrefix(path, "-/") {
+			path = path[1:]
+			if _, err := os.Lstat(path); errors.Is(err, fs.ErrNotExist) {
+				continue
+			}
+		}
 		entries, err := os.ReadDir(path)
 		if err != nil {
 			files = append(files, path)
 		}
 		for _, entry := range entries {
-			if name := entry.Name(); strings.HasSuffix(name, ".pub") && name[0] != '.' {
-				files = append(files, keyFiles([]string{filepath.Join(path, name)})...) // Docker may mount a folder there
+			if name := entry.Name(); strings.HasSuffix(name, ".pub") && name[0] != '.' && !entry.IsDir() {
+				files = append(files, filepath.Join(path, name))
 			}
 		}
 	}

@@ -57,7 +57,7 @@ func (c *serveConfig) flags(f *pflag.FlagSet) {
 	f.BoolVar(&c.AdminTLS, "admin-tls", false, "serve the admin API under TLS; without --admin-cert, the server creates a certificate for itself")
 	f.StringVar(&c.AdminCert, "admin-cert", "", "PEM file with the certificate and its chain for the admin API; read again when it changes")
 	f.StringVar(&c.AdminKey, "admin-key", "", "PEM file with the private key for --admin-cert")
-	f.StringSliceVar(&c.VendorKeys, "vendor-key", nil, "file with a vendor's public key to trust, or folder of .pub files; can be given several times")
+	f.StringSliceVar(&c.VendorKeys, "vendor-key", nil, "file with a vendor's public key to trust, or folder of .pub files; -/PATH may be missing; can be given several times")
 	f.StringSliceVar(&c.Presets.LicenseFiles, "license-file", nil, "license file, file with an activation link, or "+
 		"folder of them; imported at the start and when it changes, unless it permits less than before")
 	f.StringSliceVar(&c.Presets.Links, "activation-link", nil,

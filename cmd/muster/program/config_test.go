@@ -83,6 +83,17 @@ func TestFaultsOfSettings(t *testing.T) {
 	}
 }
 
+func TestOptionalVendorKey(t *testing.T) {
+	t.Setenv("MUSTER_VENDOR_KEY", "-/no/such/vendor.pub")
+	if _, err := configured(t); err != nil {
+		t.Error(err)
+	}
+	t.Setenv("MUSTER_VENDOR_KEY", "/no/such/vendor.pub")
+	if _, err := configured(t); err == nil {
+		t.Error("a missing key file is accepted without the dash")
+	}
+}
+
 func TestSettingsForManyCustomers(t *testing.T) {
 	if c, err := configured(t); err != nil || c.Config.MetricsItems != nil {
 		t.Errorf("by default, metrics are limited: %v", err)

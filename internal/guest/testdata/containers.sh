@@ -116,11 +116,11 @@ back_up() {
   says 'all of it is intact' docker compose run --rm muster verify /data
 }
 
-restore() { follow < <(printed INSTALL.md 'Restore a container' | sed "s|backups/FILE|$(echo ~/archive/deploy/docker/backups/*)|"); }
+restore() { follow < <(printed INSTALL.md 'Restore a container' | sed "s|backups/FILE|$1|"); }
 
 restore_first() {
   cd archive/deploy/docker
-  restore
+  restore backups/*
   counted 7
   use 100
   counted 107
@@ -141,7 +141,7 @@ upgrade() {
 
 restore_again() {
   cd clone/deploy/docker
-  restore
+  restore ~/archive/deploy/docker/backups/*
   use 1
   counted 8
   eval "$(grep -o 'sudo rm -r [^`]*' "$manual/reference/containers.md")"
@@ -186,7 +186,8 @@ limit_memory() {
   docker update --memory 256m --memory-swap 256m muster-server-muster-1
   eventually go_limit_below $((256 << 20))
   healthy
-  says 'needs a memory limit of 512 MiB' refused inside backup /data/x.tar.zst --passphrase
+  echo 'a passphrase of a test' | says 'the memory limit here is 256 MiB' refused inside backup /data/killed --passphrase
+  counted 9
   docker update --memory 512m --memory-swap 512m muster-server-muster-1
   echo 'a passphrase of a test' | inside backup /data/x.tar.zst --passphrase
   remove_all
@@ -235,16 +236,17 @@ upgrade_released() {
   says 'uses the discarded data' inside status
   docker stop muster && docker rm muster
   cd ~/clone/deploy/docker
-  echo MUSTER_DATA=/data/restored >>.env
-  docker compose up --wait
+  printed reference/containers.md 'A volume that was restored' | follow
+  restore backups/*
   counted 107
+  healthy
   docker compose down
 }
 
 go_back() {
   cd released
-  says 'that includes /data/restored' docker run --rm -v muster:/data muster restore /data/restored/format-8.backup --replace
   says 'name /data with' refused docker run --rm -v muster:/data -e MUSTER_DATA=/data/restored muster
+  docker run --rm -v muster:/data muster restore /data/before-restore/1/restored/format-8.backup --replace
   docker tag muster muster:today && docker tag muster:1.1.0 muster
   docker create --name muster muster
   start_released
