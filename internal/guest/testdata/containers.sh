@@ -86,12 +86,19 @@ prepare() {
   muster-vendor keygen --vendor 'Acme Inc' --out acme.key
 }
 
+# confirm_import SCREEN: the keyboard of a terminal whose output is in the file SCREEN.
+confirm_import() {
+  eventually grep -F '[y/N]' "$1"
+  echo y
+  eventually grep imported "$1"
+}
+
 # The archive's Dockerfile needs no stand-in.
 first_start() {
   cd archive
   follow < <(printed INSTALL.md 'In a container')
   sign_license licenses/acme.lic
-  script -qec "$(printed INSTALL.md 'In a container' 2 | head -n 1)" /dev/null < <(while echo y; do sleep 5; done 2>/dev/null)
+  confirm_import ~/screen | script -qefc "$(printed INSTALL.md 'In a container' 2 | head -n 1)" ~/screen
   eval "$(printed INSTALL.md 'In a container' 2 | tail -n 1)" >~/key
   says 'passed +udp' pc muster check ~/key --timeout 60s
   use 7
