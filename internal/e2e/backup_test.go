@@ -178,7 +178,7 @@ func TestBackupHoldsNoWayIn(t *testing.T) { // [OPS-5]
 	file := filepath.Join(t.TempDir(), "backup")
 	c.ok([]string{"backup", file}, "It holds the server's private keys")
 	held := heldBy(t, file)
-	left := []string{"admin.crt", "admin.key", "admin.url", "local.token", "lock", "setup-code"}
+	left := []string{"admin.crt", "admin.crt.hosts", "admin.key", "admin.url", "local.token", "lock", "setup-code"}
 	entries, err := os.ReadDir(c.config.Data)
 	if err != nil {
 		t.Fatal(err)
