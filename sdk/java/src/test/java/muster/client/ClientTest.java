@@ -52,7 +52,8 @@ class ClientTest extends WithServer {
 
   @Test
   void fileNameAsVendorKey() {
-    MusterException error = refused(Code.BAD_VENDOR_KEY, () -> Client.open(server.reader(home).vendorKey("acme.key.pub")));
+    MusterException error =
+        refused(Code.BAD_VENDOR_KEY, () -> Client.open(server.reader(home).vendorKey("acme.key.pub")));
     assertTrue(error.getMessage().contains("pass the text of"), error.getMessage());
   }
 
