@@ -19,9 +19,8 @@ import (
 // allowLimit is for the operator whose change of a project is too large.
 var allowLimit = "an allow list may have " + words.Number(catalog.AllowMax) + " entries; use patterns with *"
 
-// editSeatRules adds to an edit who may have seats, and for how long without use.
-func (in *ProjectChange) editSeatRules(c *engine.Core, p *catalog.Project, edit *catalog.ProjectEdit) error {
-	edit.IdleSeconds, edit.ShowHolders = in.IdleSeconds, in.ShowHolders
+// editAllowList adds to an edit who may have seats.
+func (in *ProjectChange) editAllowList(c *engine.Core, p *catalog.Project, edit *catalog.ProjectEdit) error {
 	list := []string(p.Allow)
 	if in.Allow != nil {
 		list = append([]string{}, *in.Allow...)

@@ -306,8 +306,7 @@ func (a *projectAPI) editProject(r *http.Request, in ProjectChange) (Project, er
 		if err != nil {
 			return err
 		}
-		edit.Receipt = in.Receipt
-		if err := in.editSeatRules(c, before, &edit); err != nil {
+		if err := in.editAllowList(c, before, &edit); err != nil {
 			return err
 		}
 		if after, err = c.EditProject(before.ID, edit); err != nil {
@@ -366,7 +365,11 @@ func (in *ProjectChange) check() error {
 
 // edit is the change as the engine takes it; item names become ordinals.
 func (in *ProjectChange) edit(cat *catalog.Catalog) (catalog.ProjectEdit, error) {
-	edit := catalog.ProjectEdit{Name: in.Name, Password: in.Password, Disabled: in.Disabled, Archived: in.Archived, NewDevicesMax: in.NewDevicesMax, DeviceLabels: in.DeviceLabels, Borrowing: in.Borrowing, Default: in.Default}
+	edit := catalog.ProjectEdit{
+		Name: in.Name, Password: in.Password, Disabled: in.Disabled, Archived: in.Archived, Default: in.Default,
+		NewDevicesMax: in.NewDevicesMax, DeviceLabels: in.DeviceLabels, Borrowing: in.Borrowing,
+		IdleSeconds: in.IdleSeconds, ShowHolders: in.ShowHolders, Receipt: in.Receipt,
+	}
 	if in.PasswordGraceSeconds != nil {
 		edit.PasswordGrace, edit.EndGraces = *in.PasswordGraceSeconds, *in.PasswordGraceSeconds == 0
 	}

@@ -4,9 +4,11 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"reflect"
 	"strings"
 	"testing"
 
+	"muster/internal/chain"
 	"muster/internal/web"
 )
 
@@ -64,6 +66,24 @@ func TestUndo(t *testing.T) { // [OPS-1]
 		}
 		if after := show(step.shows); after != before {
 			t.Errorf("%s %s undone:\n%s\nbefore:\n%s", step.method, step.path, after, before)
+		}
+	}
+}
+
+// A new setting of a project needs a case in projectBefore, or a reason here.
+func TestEachSettingOfAProjectCanBeUndone(t *testing.T) {
+	final := map[string]string{
+		"password": "the audit keeps no secret", "passwordGraceSeconds": "it belongs to the password",
+		"deviceLabels": "deleted labels are gone", "default": "it changes another project too",
+		"allowDevice": "the audit has it as allow", "defaultOrder": "the audit has it with items",
+		"receipt": "the activation server sets it",
+	}
+	for field := range reflect.TypeFor[ProjectChange]().Fields() {
+		name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
+		change := projectBefore(&chain.Entry{After: fmt.Appendf(nil, `{%q: null}`, name)})
+		undone := change != nil && !reflect.ValueOf(*change).FieldByIndex(field.Index).IsNil()
+		if _, excused := final[name]; undone == excused {
+			t.Errorf("%s: can be undone is %v, want %v", name, undone, !excused)
 		}
 	}
 }

@@ -279,9 +279,8 @@ func (e *Edit) setItem(ordinal uint32, l *License, id string, last *license.Item
 func (e *Edit) putProject(ordinal uint32, v *projectObject, index uint64) {
 	p := &Project{
 		Ordinal: ordinal, ID: v.ID, Name: v.Name, Organization: v.Organization, Custom: v.Custom,
-		Password: v.Password, Generation: v.Generation, Old: v.Old, Validation: v.Validation, Shares: v.Shares,
-		Disabled: v.Disabled, Archived: v.Archived, NewDevicesMax: v.NewDevices, DeviceLabels: v.DeviceLabels, NoBorrowing: v.NoBorrowing, Default: v.Default, Created: v.Created, Revision: index,
-		Allow: v.Allow, IdleSeconds: v.IdleSeconds, ShowHolders: v.ShowHolders, Receipt: v.Receipt,
+		Password: v.Password, Generation: v.Generation, Old: v.Old,
+		ProjectSettings: v.ProjectSettings, Created: v.Created, Revision: index,
 	}
 	before := e.next.ProjectAt(ordinal)
 	if before == nil {

@@ -232,25 +232,31 @@ type Project struct {
 	Password     string
 	Generation   uint32        // of the password; tickets carry it
 	Old          []OldPassword // still valid for a grace [PRJ-3]
-	Validation   Validation    // who may use it [PRJ-5]
-	Shares       []Share       // of its items, where the operator set one [PRJ-7]
-	// NewDevicesMax is how many devices that were never here may come through it in a
-	// day of UTC, 0: any number.
-	NewDevicesMax uint64
-	DeviceLabels  bool      // devices may send their labels
-	NoBorrowing   bool      // the operator has forbidden it [BORROW-1]
-	Allow         AllowList // [USER-2]
-	IdleSeconds   int64     // without use, after which a floating seat goes to a waiter; 0: never [USER-3]
-	ShowHolders   bool      // to whoever has the license key [TOOL-2]
-	Receipt       string    // of the vendor's activation server; it means nothing here
-	Disabled      bool
-	Archived      bool // disabled, and not to be listed
-	Default       bool // of its organization
-	Created       int64
-	Revision      uint64 // index of the journal entry that last wrote it
+	ProjectSettings
+	Created  int64
+	Revision uint64 // index of the journal entry that last wrote it
 	// RevisionMark changes with each revision of one of its licenses, and with DeviceLabels. It is 0 while none was
 	// revised and labels are off.
 	RevisionMark uint8
+}
+
+// ProjectSettings are the operator's settings of a project. They are stored as they are, so a new one needs a row in
+// newerFields.
+type ProjectSettings struct {
+	Validation Validation `json:"validation,omitzero"` // who may use it [PRJ-5]
+	Shares     []Share    `json:"shares,omitempty"`    // of its items, where the operator set one [PRJ-7]
+	// NewDevicesMax is how many unknown devices it accepts per day of UTC; 0: any number.
+	NewDevicesMax uint64    `json:"newDevicesMax,omitempty"`
+	DeviceLabels  bool      `json:"deviceLabels,omitempty"` // devices may send their labels
+	NoBorrowing   bool      `json:"noBorrowing,omitempty"`  // the operator has forbidden borrowing [BORROW-1]
+	Allow         AllowList `json:"allow,omitempty"`        // [USER-2]
+	// IdleSeconds is the time without use after which a floating seat goes to a waiter; 0: never [USER-3].
+	IdleSeconds int64  `json:"idleSeconds,omitempty"`
+	ShowHolders bool   `json:"showHolders,omitempty"` // to whoever has the license key [TOOL-2]
+	Receipt     string `json:"receipt,omitempty"`     // of the vendor's activation server; it means nothing here
+	Disabled    bool   `json:"disabled,omitempty"`
+	Archived    bool   `json:"archived,omitempty"` // disabled, and not to be listed
+	Default     bool   `json:"default,omitempty"`  // of its organization
 }
 
 // LabelsMark is the bit of a RevisionMark that DeviceLabels flips. Revisions change only this bit after 64 steps.

@@ -61,7 +61,7 @@ func (e *Edit) CreateProject(organization, suffix, name string) (*Project, error
 	_, hasDefault := e.Current().DefaultProject(organization)
 	o := &projectObject{
 		ID: id, Name: name, Organization: organization, Generation: 1,
-		Default: !hasDefault, Created: e.config.Now(),
+		ProjectSettings: ProjectSettings{Default: !hasDefault}, Created: e.config.Now(),
 	}
 	if err := e.put(encode(ObjectProject, ordinal, o)); err != nil {
 		return nil, err
@@ -150,7 +150,7 @@ func (e *Edit) applyEdit(p *Project, o *projectObject, change ProjectEdit) error
 		}
 	}
 	if change.NewDevicesMax != nil {
-		o.NewDevices = *change.NewDevicesMax
+		o.NewDevicesMax = *change.NewDevicesMax
 	}
 	if change.Borrowing != nil {
 		o.NoBorrowing = !*change.Borrowing
@@ -281,9 +281,8 @@ func (e *Edit) checkShare(p *Project, o *projectObject, item *Item, s Share, twi
 func (p *Project) object() *projectObject {
 	o := &projectObject{
 		ID: p.ID, Name: p.Name, Organization: p.Organization, Custom: p.Custom,
-		Password: p.Password, Generation: p.Generation, Old: p.Old, Validation: p.Validation, Shares: p.Shares,
-		Disabled: p.Disabled, Archived: p.Archived, NewDevices: p.NewDevicesMax, DeviceLabels: p.DeviceLabels, NoBorrowing: p.NoBorrowing, Default: p.Default, Created: p.Created,
-		Allow: p.Allow, IdleSeconds: p.IdleSeconds, ShowHolders: p.ShowHolders, Receipt: p.Receipt,
+		Password: p.Password, Generation: p.Generation, Old: p.Old,
+		ProjectSettings: p.ProjectSettings, Created: p.Created,
 	}
 	for _, item := range p.Items {
 		o.Items = append(o.Items, item.Ordinal)

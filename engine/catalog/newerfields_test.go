@@ -40,7 +40,7 @@ func TestNewerFieldsWait(t *testing.T) { // [HA-7]
 func TestObjectsNeedTheReleaseOfTheirFields(t *testing.T) {
 	for forbidden, want := range map[bool]license.Release{false: license.Release1, true: license.Release4} {
 		var objects Objects
-		objects.Load(encode(ObjectProject, 1, projectObject{NoBorrowing: forbidden}))
+		objects.Load(encode(ObjectProject, 1, projectObject{ProjectSettings: ProjectSettings{NoBorrowing: forbidden}}))
 		if got := objects.Needs(); got != want {
 			t.Errorf("NoBorrowing %v needs %s, want %s", forbidden, got, want)
 		}

@@ -211,19 +211,8 @@ type (
 		Password     string        `json:"password,omitempty"`
 		Generation   uint32        `json:"generation"`
 		Old          []OldPassword `json:"old,omitempty"`
-		Validation   Validation    `json:"validation,omitzero"`
-		Shares       []Share       `json:"shares,omitempty"`
-		NewDevices   uint64        `json:"newDevicesMax,omitempty"`
-		DeviceLabels bool          `json:"deviceLabels,omitempty"`
-		NoBorrowing  bool          `json:"noBorrowing,omitempty"`
-		Allow        AllowList     `json:"allow,omitempty"`
-		IdleSeconds  int64         `json:"idleSeconds,omitempty"`
-		ShowHolders  bool          `json:"showHolders,omitempty"`
-		Receipt      string        `json:"receipt,omitempty"`
-		Disabled     bool          `json:"disabled,omitempty"`
-		Archived     bool          `json:"archived,omitempty"`
-		Default      bool          `json:"default,omitempty"`
-		Created      int64         `json:"created"`
+		ProjectSettings
+		Created int64 `json:"created"`
 	}
 	settingsObject struct {
 		Addresses []string `json:"addresses,omitempty"`
