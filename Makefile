@@ -160,7 +160,7 @@ faults: ## every system call that may fail, one at a time, of a server, an activ
 
 .PHONY: guest
 guest: ## run the manual's steps for the Debian package and for Docker, in qemu; Debian on amd64, as root
-	$(GO) test -tags guest ./internal/guest -count=1 -v -vet=off -timeout 2h $(if $(ONLY),'$(ONLY)')
+	$(GO) test -tags guest ./internal/testing/guest -count=1 -v -vet=off -timeout 2h $(if $(ONLY),'$(ONLY)')
 
 bench: build ## measure what a report costs the server, beside bare echoes
 	bin/muster-bench

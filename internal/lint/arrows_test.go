@@ -30,7 +30,7 @@ var arrows = map[string][]string{
 	"internal/testing/allocation":  {},
 	"internal/testing/faults":      {},
 	"internal/freeport":            {},
-	"internal/guest":               {},
+	"internal/testing/guest":       {},
 	"internal/released":            {"bench", "client", "cmd/muster/program", "license", "protocol"},
 	".":                            {},
 	"docs":                         {},

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # containers.sh NAME: runs one procedure inside the guest with Docker, among the files from dockerfiles.sh.
 # This machine is "guest", 192.0.2.2. Devices run on another PC, which is a network namespace.
-# shellcheck source=internal/guest/testdata/steps.sh
+# shellcheck source=internal/testing/guest/testdata/steps.sh
 . ./steps.sh
 manual=~/archive/docs PATH=~/archive:$PATH
 export COMPOSE_PROGRESS=quiet BUILDKIT_PROGRESS=quiet

@@ -4,7 +4,7 @@
 set -euo pipefail
 released=df6643fe # 1.0.0
 archive=$(realpath "$1")
-cd "$(dirname "$0")/../../.."
+cd "$(dirname "$0")/../../../.."
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
@@ -20,5 +20,5 @@ package "$work/released" released
 package . today
 go build -o "$work/" ./cmd/muster-vendor
 internal/remedies/testdata/shop/files.sh "$work/shop"
-tar -cf "$archive" docs/*.md deploy/muster-vendor.service -C internal/guest/testdata procedures.sh steps.sh \
+tar -cf "$archive" docs/*.md deploy/muster-vendor.service -C internal/testing/guest/testdata procedures.sh steps.sh \
   -C "$work" released.deb today.deb muster-vendor shop

@@ -4,7 +4,7 @@
 set -euo pipefail
 released=e0ba8572 # 1.1.0
 out=$(realpath "$1")
-cd "$(dirname "$0")/../../.."
+cd "$(dirname "$0")/../../../.."
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 mkdir -p "$work"/{sources,files/{archive,clone,released/built,prometheus}}
@@ -20,5 +20,5 @@ git archive $released go.mod go.sum LICENSE.txt deploy docs/INSTALL.md | tar -x 
 prometheus=$(command -v prometheus)
 # shellcheck disable=SC2046 # one argument for each library
 cp --dereference --parents "$prometheus" $(ldd "$prometheus" | grep -o '/[^ ]*') "$work/files/prometheus"
-cp internal/guest/testdata/{containers,steps}.sh "$work/files"
+cp internal/testing/guest/testdata/{containers,steps}.sh "$work/files"
 tar -cf "$out" --owner alice --group alice -C "$work/files" .

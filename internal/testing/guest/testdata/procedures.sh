@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # procedures.sh NAME: runs one procedure inside the guest, as a user with sudo, among the files from files.sh.
 # The file "uses" has the count that the server must show.
-# shellcheck source=internal/guest/testdata/steps.sh
+# shellcheck source=internal/testing/guest/testdata/steps.sh
 . ./steps.sh
 spare_disk=/dev/nvme0n3
 trap '[ $? = 0 ] || sudo journalctl --no-pager --lines 40 --unit muster --unit muster-vendor' EXIT
