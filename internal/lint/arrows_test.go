@@ -257,7 +257,7 @@ func TestImportArrows(t *testing.T) {
 // importsAll says whether a package without a row in arrows may import everything.
 func importsAll(from string) bool {
 	return strings.HasPrefix(from, "cmd/") || from == "internal/e2e" || from == "internal/lint" ||
-		from == "internal/remedies"
+		from == "internal/testing/remedies"
 }
 
 func checkImport(t *testing.T, from, to, path string) {

@@ -11,7 +11,7 @@ import (
 	"muster/internal/testing/proof"
 )
 
-// A service's SIGHUP is tested in internal/remedies.
+// A service's SIGHUP is tested in internal/testing/remedies.
 func TestHangupStopsServerInTerminal(t *testing.T) {
 	if os.Getenv("IN_TERMINAL") != "" {
 		ctx, stop := HandleHangup(t.Context(), slog.New(slog.DiscardHandler))

@@ -19,6 +19,6 @@ git archive --prefix=released/ $released | tar -x -C "$work"
 package "$work/released" released
 package . today
 go build -o "$work/" ./cmd/muster-vendor
-internal/remedies/testdata/shop/files.sh "$work/shop"
+internal/testing/remedies/testdata/shop/files.sh "$work/shop"
 tar -cf "$archive" docs/*.md deploy/muster-vendor.service -C internal/testing/guest/testdata procedures.sh steps.sh \
   -C "$work" released.deb today.deb muster-vendor shop

@@ -15,5 +15,5 @@
 //
 // To see the texts of a row:
 //
-//	go test ./internal/remedies -v -run TestRemedies/a_cap
+//	go test ./internal/testing/remedies -v -run TestRemedies/a_cap
 package remedies

@@ -141,7 +141,7 @@ func (r row) manualLine(t *testing.T) string {
 }
 
 func readPage(t *testing.T, name string) string {
-	text, err := os.ReadFile("../../docs/" + name + ".md")
+	text, err := os.ReadFile("../../../docs/" + name + ".md")
 	if err != nil {
 		t.Fatal(err)
 	}

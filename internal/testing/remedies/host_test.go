@@ -101,7 +101,7 @@ func build(version string) error {
 		go build -buildvcs=false -o "$1/" ./cmd/muster ./cmd/muster-vendor`
 	once, _ := builds.LoadOrStore(version, sync.OnceValue(func() error {
 		cmd := exec.Command("sh", "-ec", script, version, filepath.Join(programs, version))
-		cmd.Dir, cmd.Env = "../..", proof.BuildEnv()
+		cmd.Dir, cmd.Env = "../../..", proof.BuildEnv()
 		if out, err := cmd.CombinedOutput(); err != nil {
 			return fmt.Errorf("the programs of %s: %w\n%s", version, err, out)
 		}

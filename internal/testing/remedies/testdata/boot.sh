@@ -3,7 +3,7 @@
 # is not installed, and ends with its standard input. Nothing is written outside the namespaces.
 set -eu
 here=$(realpath "$(dirname "$0")")
-exec 3<"$here" 4<"$2" 5<"$here/../../../deploy" # /mnt may hide them
+exec 3<"$here" 4<"$2" 5<"$here/../../../../deploy" # /mnt may hide them
 mount -t tmpfs tmpfs /mnt
 cd /mnt
 mkdir upper work root

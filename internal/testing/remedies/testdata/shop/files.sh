@@ -3,7 +3,7 @@
 set -euo pipefail
 out=$1
 cp -r "$(dirname "$0")" "$out"
-cd "$(dirname "$0")/../../../.."
+cd "$(dirname "$0")/../../../../.."
 go build -buildvcs=false -o "$out/bin/" ./cmd/muster ./cmd/muster-vendor
 for program in "$out"/bin/*; do
   deploy/packages/build.sh "$(<internal/build/VERSION)" "$(go env GOARCH)" "$program" "$out"

@@ -34,7 +34,7 @@ func alarmRules(t *testing.T) map[string]string {
 			Rules []struct{ Alert, Expr string }
 		}
 	}
-	text, err := os.ReadFile("../../deploy/prometheus/rules.yml")
+	text, err := os.ReadFile("../../../deploy/prometheus/rules.yml")
 	if err := errors.Join(err, yaml.Unmarshal(text, &file)); err != nil {
 		t.Fatal(err)
 	}
