@@ -60,7 +60,7 @@ QUICK = GOGC=400 $(GO_TEST) -short -tags quick -vet=off -timeout 60m
 AT_ONCE = $$(( 2 * $$(getconf _NPROCESSORS_ONLN) ))
 # SLOW=run adds the tests that take seconds: those that call proof.Slow, and the packages that have hardly any others.
 SLOW = skip
-SLOW_PACKAGES = server/replica server/judge activation/hostedtest internal/released cmd/muster-bench sdk/conformance
+SLOW_PACKAGES = server/replica server/judge activation/hostedtest internal/testing/released cmd/muster-bench sdk/conformance
 QUICK_PACKAGES = $(GO) list -tags quick -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' \
   ./protocol ./engine/table ./engine/catalog ./internal/e2e ./client/... ./server/... ./storage/... ./... \
   $(if $(filter skip,$(SLOW)),| grep -vx $(SLOW_PACKAGES:%=-e muster/%))
@@ -71,7 +71,7 @@ test: ## the quick tests, in a few minutes; needs only Go. DAY=+400 runs them on
 ONLY ?=
 # With TIME, as in CI, a test that hangs prints its goroutines before the run is cut off.
 proofs: ## all tests, also the long ones: crashes, bad disks, browser tours
-	$(GO_TEST) -vet=off -timeout $(if $(TIME),55m,80m) $(if $(ONLY),'$(ONLY)') ./internal/e2e ./internal/released \
+	$(GO_TEST) -vet=off -timeout $(if $(TIME),55m,80m) $(if $(ONLY),'$(ONLY)') ./internal/e2e ./internal/testing/released \
 	  ./sdk/conformance ./server/... ./... # the longest first
 
 .PHONY: portable
@@ -105,8 +105,8 @@ lint: typecheck ## gofmt, go vet, staticcheck, the Go packages against each rele
 	$(GO) vet -tags guest ./...
 	$(STATICCHECK) -tags guest ./...
 	if command -v gcc >/dev/null; then export CGO_ENABLED=1; $(GO) vet ./cmd/libmuster && $(STATICCHECK) ./cmd/libmuster; fi
-	internal/released/apidiff.sh
-	$(GO) run ./internal/released/publicnames
+	internal/testing/released/apidiff.sh
+	$(GO) run ./internal/testing/released/publicnames
 
 .PHONY: reference
 reference: ## write the generated pages of docs/reference, and the descriptions of the APIs' fields
@@ -115,7 +115,7 @@ reference: ## write the generated pages of docs/reference, and the descriptions 
 
 .PHONY: public-names
 public-names: # write the list of the Go packages' public names, which "make lint" compares them with
-	$(GO) run ./internal/released/publicnames -update
+	$(GO) run ./internal/testing/released/publicnames -update
 
 .PHONY: vulnerabilities
 vulnerabilities: ## known vulnerabilities in the Go code that muster calls; needs the internet
@@ -263,7 +263,7 @@ release: ## archives, packages, SDKs, SBOMs and checksums into dist/, for all pl
 
 keep: ## keep what version RELEASE stores and offers, for the tests of all later ones; OF=COMMIT for an earlier commit
 	@[[ '$(RELEASE)' != *-dev ]] || { echo '$(RELEASE) is no release: see docs/internals/RELEASING.md'; exit 1; }
-	$(GO) test ./internal/released -count=1 -run '^TestReleases$$' -record $(RELEASE) $(if $(OF),-today $(OF))
+	$(GO) test ./internal/testing/released -count=1 -run '^TestReleases$$' -record $(RELEASE) $(if $(OF),-today $(OF))
 
 .PHONY: publish sdk-publish
 DRY ?=

@@ -66,5 +66,5 @@ sdk/pack.sh "$version" "$out" "${platforms[@]}"
 rm -rf dist
 mv "$out" dist
 echo "muster $version is in dist/"
-[[ $version = *-dev ]] || test -d "internal/released/testdata/$version" ||
+[[ $version = *-dev ]] || test -d "internal/testing/released/testdata/$version" ||
   echo 'Next: run "make keep" and commit what it adds, so that later versions are tested against this one.'

@@ -31,7 +31,7 @@ var arrows = map[string][]string{
 	"internal/testing/faults":      {},
 	"internal/freeport":            {},
 	"internal/testing/guest":       {},
-	"internal/released":            {"bench", "client", "cmd/muster/program", "license", "protocol"},
+	"internal/testing/released":    {"bench", "client", "cmd/muster/program", "license", "protocol"},
 	".":                            {},
 	"docs":                         {},
 	"internal/manual":              {},
@@ -173,11 +173,11 @@ var arrows = map[string][]string{
 		"engine", "engine/catalog", "engine/table", "engine/decider", "engine/front", "engine/session", "server", "client", "client/spool", "internal/files", "admin", "admin/alerts", "bench", "bench/peer",
 	},
 
-	"internal/released/publicnames": {},
-	"internal/examples":             {},
-	"internal/testing/apiclients":   {},
-	"internal/testing/reference":    {"internal/examples", "internal/manual", "internal/web/rest", "license"},
-	"internal/testing/simtime":      {"client", "internal/machine", "license", "protocol", "sdk/testserver"},
+	"internal/testing/released/publicnames": {},
+	"internal/examples":                     {},
+	"internal/testing/apiclients":           {},
+	"internal/testing/reference":            {"internal/examples", "internal/manual", "internal/web/rest", "license"},
+	"internal/testing/simtime":              {"client", "internal/machine", "license", "protocol", "sdk/testserver"},
 }
 
 // libraryImporters lists the only packages that may import each large library.
@@ -189,7 +189,7 @@ var libraryImporters = map[string][]string{
 	"github.com/wneessen/go-mail":         {"internal/outbound"},
 	"modernc.org/sqlite":                  {"activation/store"},
 	"github.com/go-webauthn/webauthn":     {"internal/accounts"},
-	"github.com/pquerna/otp":              {"internal/accounts", "activation/access", "admin/access", "admin/portal", "internal/released"}, // all but the first only in tests
+	"github.com/pquerna/otp":              {"internal/accounts", "activation/access", "admin/access", "admin/portal", "internal/testing/released"}, // all but the first only in tests
 	"github.com/boombuler/barcode":        {"internal/web/pages", "client/deviceqr"},
 	"github.com/yuin/goldmark":            {"internal/manual"},
 	"github.com/cloudflare/circl":         {"engine/session"},

@@ -107,7 +107,7 @@ func TestEveryRuleIsInTheIndex(t *testing.T) {
 
 // Pages that code, scripts and packages name exist.
 func TestNamedPagesExist(t *testing.T) {
-	for name := range grepSources(t, `docs/[A-Za-z/-]+\.md`, ".", ":!internal/released/testdata") {
+	for name := range grepSources(t, `docs/[A-Za-z/-]+\.md`, ".", ":!internal/testing/released/testdata") {
 		readFile(t, "../../"+name)
 	}
 }

@@ -8,7 +8,7 @@ import (
 )
 
 // Nodes agree on what all of them read. A new one that reads less would end at it, so it can't join. What a half-upgraded
-// cluster does is tried in package internal/released, with the programs of each release. [HA-7]
+// cluster does is tried in package internal/testing/released, with the programs of each release. [HA-7]
 func TestNodesAgreeOnTheirRelease(t *testing.T) {
 	t.Parallel()
 	all := startThree(t)

@@ -70,7 +70,7 @@ func buildIn(dir, tree string, packages ...string) error {
 var todaysDir string
 
 // todaysTree has the sources of today's programs.
-var todaysTree = filepath.Join("..", "..")
+var todaysTree = filepath.Join("..", "..", "..")
 
 // today are the programs of this tree, built once.
 var today = sync.OnceValues(func() (p programs, err error) {

@@ -144,7 +144,7 @@ func TestSurface(t *testing.T) {
 	s.converse(t, readJSON[[]exchange](t, filepath.Join(releases(t)[0], "messages.json"))) // some metrics are there then
 	// Those of backups would come only after a minute.
 	s.port(t).get(t, "/api/v1/backups")
-	now := surfaces(t, s, filepath.Join("..", ".."))
+	now := surfaces(t, s, filepath.Join("..", "..", ".."))
 	for _, release := range releases(t) {
 		accepted := acceptedOf(t, release)
 		for name, lines := range now {

@@ -1,5 +1,5 @@
 // Talks with a server as devices of a release do, and prints what both said, for
-// [muster/internal/released]. It is built in the tree of that release.
+// [muster/internal/testing/released]. It is built in the tree of that release.
 //
 //	talk LICENSE-KEY VENDOR-KEY-FILE PRODUCT...
 package main

@@ -17,7 +17,7 @@ import (
 	"golang.org/x/tools/go/packages"
 )
 
-const listPath = "internal/released/publicnames/names.txt"
+const listPath = "internal/testing/released/publicnames/names.txt"
 
 // public are the packages that docs/sdk/go.md promises to keep.
 var public = []string{"./client", "./client/spool", "./client/deviceqr", "./license"}

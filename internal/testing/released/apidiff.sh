@@ -17,7 +17,7 @@ if [ "${1-}" = write ]; then
   exit
 fi
 
-cd "$here/../.."
+cd "$here/../../.."
 failed=
 for surface in "$here"/testdata/[0-9]*/surface; do
   for package in $packages; do
