@@ -12,7 +12,7 @@ import (
 )
 
 // TestLinks follows every link between our own documents.
-func TestLinks(t *testing.T) { links.Follow(t, filepath.Join("..", "..")) }
+func TestLinks(t *testing.T) { links.Follow(t, filepath.Join("..", "..", "..")) }
 
 // Archives and packages have every page, picture and example that the pages for users link to. Only the links of
 // contributors' pages to sources become plain text. [PKG-4]
@@ -26,7 +26,7 @@ func TestLinksOfRelease(t *testing.T) {
 		".":    `deploy/packages/manual.sh "$0"`,
 	} {
 		release := t.TempDir()
-		if out, err := exec.Command("sh", "-c", "cd ../.. && "+script, release).CombinedOutput(); err != nil {
+		if out, err := exec.Command("sh", "-c", "cd ../../.. && "+script, release).CombinedOutput(); err != nil {
 			t.Fatalf("%v\n%s", err, out)
 		}
 		links.Follow(t, release)

@@ -17,7 +17,7 @@ func userPages(t *testing.T) map[string]string {
 	pages := map[string]string{}
 	err := fs.WalkDir(docs.Files, ".", func(name string, _ fs.DirEntry, err error) error {
 		if path.Ext(name) == ".md" {
-			pages[name] = readFile(t, "../../docs/"+name)
+			pages[name] = readFile(t, "../../../docs/"+name)
 		}
 		return err
 	})
@@ -74,7 +74,7 @@ const ruleName = `\[[A-Z]{2,6}-[0-9]+\]`
 func TestUsersSeeNoRuleNames(t *testing.T) {
 	pages := userPages(t)
 	for _, name := range []string{"README.md", "CHANGELOG.md"} {
-		pages["../"+name] = readFile(t, "../../"+name)
+		pages["../"+name] = readFile(t, "../../../"+name)
 	}
 	for name, text := range pages {
 		if found := regexp.MustCompile(ruleName).FindString(text); found != "" {
@@ -85,7 +85,7 @@ func TestUsersSeeNoRuleNames(t *testing.T) {
 
 // grepSources returns the matches of a pattern in the files of a checkout, each once.
 func grepSources(t *testing.T, pattern string, paths ...string) map[string]bool {
-	out, err := exec.Command("git", append([]string{"-C", "../..", "grep", "-IohE", pattern, "--"}, paths...)...).Output()
+	out, err := exec.Command("git", append([]string{"-C", "../../..", "grep", "-IohE", pattern, "--"}, paths...)...).Output()
 	if err != nil {
 		t.Skipf("this is no checkout of git: %v", err)
 	}
@@ -97,7 +97,7 @@ func grepSources(t *testing.T, pattern string, paths ...string) map[string]bool 
 }
 
 func TestEveryRuleIsInTheIndex(t *testing.T) {
-	index := readFile(t, "../../docs/internals/RULES.md")
+	index := readFile(t, "../../../docs/internals/RULES.md")
 	for name := range grepSources(t, ruleName, ".") {
 		if !strings.Contains(index, "| "+name+" |") {
 			t.Errorf("docs/internals/RULES.md lacks %s", name)
@@ -108,7 +108,7 @@ func TestEveryRuleIsInTheIndex(t *testing.T) {
 // Pages that code, scripts and packages name exist.
 func TestNamedPagesExist(t *testing.T) {
 	for name := range grepSources(t, `docs/[A-Za-z/-]+\.md`, ".", ":!internal/testing/released/testdata") {
-		readFile(t, "../../"+name)
+		readFile(t, "../../../"+name)
 	}
 }
 
@@ -133,10 +133,10 @@ func TestQuotedMessagesExist(t *testing.T) {
 
 // The pages for users repeat the measured memory of a device.
 func TestMemoryFigureAgrees(t *testing.T) {
-	measured := readFile(t, "../../docs/internals/PERFORMANCE.md")
+	measured := readFile(t, "../../../docs/internals/PERFORMANCE.md")
 	figure := regexp.MustCompile(`up to (\d+ bytes) a device`).FindStringSubmatch(measured)
 	for _, name := range []string{"README.md", "docs/guides/scale.md"} {
-		if figure == nil || !strings.Contains(readFile(t, "../../"+name), figure[1]+" of memory") {
+		if figure == nil || !strings.Contains(readFile(t, "../../../"+name), figure[1]+" of memory") {
 			t.Errorf("%s lacks the figure %q", name, figure)
 		}
 	}

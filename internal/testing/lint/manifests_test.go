@@ -22,7 +22,7 @@ import (
 // know are refused [PKG-3].
 func manifests(t *testing.T) map[string]any {
 	t.Helper()
-	text, err := os.ReadFile("../../deploy/kubernetes/muster.yaml")
+	text, err := os.ReadFile("../../../deploy/kubernetes/muster.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -91,7 +91,7 @@ func TestKubernetes(t *testing.T) {
 }
 
 func composeFile(t *testing.T, folder string) (file map[string]any) {
-	text, err := os.ReadFile("../../deploy/" + folder + "/compose.yaml")
+	text, err := os.ReadFile("../../../deploy/" + folder + "/compose.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -109,7 +109,7 @@ func TestComposeOfOneServer(t *testing.T) {
 	for name, service := range composeFile(t, "docker")["services"].(map[string]any) {
 		for _, volume := range service.(map[string]any)["volumes"].([]any) {
 			source, _, _ := strings.Cut(volume.(string), ":")
-			if _, err := os.Stat("../../deploy/docker/" + source); err != nil && source[0] == '.' {
+			if _, err := os.Stat("../../../deploy/docker/" + source); err != nil && source[0] == '.' {
 				t.Errorf("service %s: %v", name, err)
 			}
 		}

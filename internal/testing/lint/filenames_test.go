@@ -11,7 +11,7 @@ import (
 
 // muster has no assembly: its ciphers and hashes are those of the libraries in docs/internals/SECURITY.md.
 func TestNoAssembly(t *testing.T) {
-	files, err := exec.Command("go", "list", "-f", "{{range .SFiles}}{{$.Dir}}/{{.}} {{end}}", "../../...").Output()
+	files, err := exec.Command("go", "list", "-f", "{{range .SFiles}}{{$.Dir}}/{{.}} {{end}}", "../../../...").Output()
 	if err != nil || len(files) > 0 {
 		t.Errorf("assembly files: %q, %v; want none", files, err)
 	}
@@ -19,7 +19,7 @@ func TestNoAssembly(t *testing.T) {
 
 // Every file can be checked out on macOS and Windows, whose disks ignore case, and Go accepts its name in a module.
 func TestFileNamesFitEverySystem(t *testing.T) {
-	files, err := exec.Command("git", "-C", "../..", "ls-files", "-z", "--cached", "--others", "--exclude-standard").Output()
+	files, err := exec.Command("git", "-C", "../../..", "ls-files", "-z", "--cached", "--others", "--exclude-standard").Output()
 	if err != nil {
 		t.Skipf("this is no checkout of git: %v", err)
 	}

@@ -206,7 +206,7 @@ var libraryImporters = map[string][]string{
 const module = "muster/"
 
 func TestImportArrows(t *testing.T) {
-	root := filepath.Join("..", "..")
+	root := filepath.Join("..", "..", "..")
 	seen := map[string]bool{}
 	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
 		if err != nil {
@@ -225,7 +225,7 @@ func TestImportArrows(t *testing.T) {
 		from := filepath.ToSlash(rel)
 		if arrows[from] == nil && !importsAll(from) {
 			if !seen[from] {
-				t.Errorf("add package %s to the table arrows in internal/lint/arrows_test.go, with what it may import", from)
+				t.Errorf("add package %s to the table arrows in internal/testing/lint/arrows_test.go, with what it may import", from)
 			}
 			seen[from] = true
 			return nil
@@ -256,7 +256,7 @@ func TestImportArrows(t *testing.T) {
 
 // importsAll says whether a package without a row in arrows may import everything.
 func importsAll(from string) bool {
-	return strings.HasPrefix(from, "cmd/") || from == "internal/e2e" || from == "internal/lint" ||
+	return strings.HasPrefix(from, "cmd/") || from == "internal/e2e" || from == "internal/testing/lint" ||
 		from == "internal/testing/remedies"
 }
 
