@@ -62,7 +62,7 @@ AT_ONCE = $$(( 2 * $$(getconf _NPROCESSORS_ONLN) ))
 SLOW = skip
 SLOW_PACKAGES = server/replica server/judge activation/hostedtest internal/testing/released cmd/muster-bench sdk/conformance
 QUICK_PACKAGES = $(GO) list -tags quick -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' \
-  ./protocol ./engine/table ./engine/catalog ./internal/e2e ./client/... ./server/... ./storage/... ./... \
+  ./protocol ./engine/table ./engine/catalog ./internal/testing/e2e ./client/... ./server/... ./storage/... ./... \
   $(if $(filter skip,$(SLOW)),| grep -vx $(SLOW_PACKAGES:%=-e muster/%))
 test: ## the quick tests, in a few minutes; needs only Go. DAY=+400 runs them on another day
 	@packages=$$($(QUICK_PACKAGES)) && MUSTER_SLOW_TESTS=$(SLOW) $(QUICK) -p $(AT_ONCE) -parallel $(AT_ONCE) $$packages
@@ -71,17 +71,17 @@ test: ## the quick tests, in a few minutes; needs only Go. DAY=+400 runs them on
 ONLY ?=
 # With TIME, as in CI, a test that hangs prints its goroutines before the run is cut off.
 proofs: ## all tests, also the long ones: crashes, bad disks, browser tours
-	$(GO_TEST) -vet=off -timeout $(if $(TIME),55m,80m) $(if $(ONLY),'$(ONLY)') ./internal/e2e ./internal/testing/released \
+	$(GO_TEST) -vet=off -timeout $(if $(TIME),55m,80m) $(if $(ONLY),'$(ONLY)') ./internal/testing/e2e ./internal/testing/released \
 	  ./sdk/conformance ./server/... ./... # the longest first
 
 .PHONY: portable
 portable: ## test the sockets of Windows on this system, which for UDP are also those of macOS
 	$(GO_TEST) -vet=off -tags packagenet ./engine/front ./internal/datagram ./client
-	$(GO_TEST) -vet=off -tags packagenet ./internal/e2e -run \
+	$(GO_TEST) -vet=off -tags packagenet ./internal/testing/e2e -run \
 	  "^($$(sed -n 's/^func \(Test[A-Za-z0-9]*\).*/\1/p' $(SOCKET_TESTS) | paste -sd'|' -))$$"
-SOCKET_TESTS = $(addprefix internal/e2e/,udp_test.go limits_test.go hostile_test.go)
+SOCKET_TESTS = $(addprefix internal/testing/e2e/,udp_test.go limits_test.go hostile_test.go)
 
-# admin/portal is left out: its tests send one request at a time, and internal/e2e several.
+# admin/portal is left out: its tests send one request at a time, and internal/testing/e2e several.
 CONCURRENT = $$(grep -rlE --include=*.go '\bgo (func|[a-z.]+\()|\.Go\(|\.Parallel\(|synctest|net/http' . | xargs -n1 dirname | sort -u | grep -v -e testdata -e admin/portal)
 # SQLite is translated from C, and keeps its data outside Go's heap, where the detector sees nothing. Its checks would
 # only make it many times slower. Its driver keeps them: a package without checks lends its copy of generic code, such
@@ -90,7 +90,7 @@ RACE = -race -gcflags=modernc.org/sqlite/lib=-race=false -gcflags=modernc.org/li
 # The race detector needs cgo; the programs that tests build do not. The packages that wait the longest come first.
 race: ## the quick and the slow tests under the race detector, of packages that start goroutines; simulations for TIME=20s each
 	MUSTER_PROOF_TIME=$(or $(TIME),20s) CGO_ENABLED=1 $(QUICK) $(RACE) $(if $(ONLY),'$(ONLY)') -exec 'env CGO_ENABLED=0' \
-	  -p $$(( $$(getconf _NPROCESSORS_ONLN) + 1 )) ./internal/e2e ./server/replica $(CONCURRENT)
+	  -p $$(( $$(getconf _NPROCESSORS_ONLN) + 1 )) ./internal/testing/e2e ./server/replica $(CONCURRENT)
 
 .PHONY: race-flags
 race-flags: # for other go commands that are to share the build cache with "make race"
@@ -150,13 +150,13 @@ lives: ## 1,000 buyers over three years, from SEED on: whoever has paid works, a
 
 CYCLES ?= 200
 crash: ## kill -9, power cuts and partitions of a real server and a cluster under load: CYCLES, or for TIME=1m each; Linux, as root
-	$(GO) test ./internal/e2e -count=1 -v -timeout 0 -run '^(TestKillNine|TestPowerCut|TestClusterFaults|TestPartitions)$$' -cycles $(CYCLES)
+	$(GO) test ./internal/testing/e2e -count=1 -v -timeout 0 -run '^(TestKillNine|TestPowerCut|TestClusterFaults|TestPartitions)$$' -cycles $(CYCLES)
 
 outages: ## how soon a cluster leads again after two minutes without a network, and after a new address; elections while packets are lost: half an hour; Linux, as root, with nft
-	$(GO) test ./internal/e2e -count=1 -v -timeout 0 -run '^(TestLongOutage|TestNewAddressBehindName|TestPacketLoss)$$' -cycles 1 | grep --line-buffered -e 'measured: ' -e '^--- ' -e '^ok' -e '^FAIL'
+	$(GO) test ./internal/testing/e2e -count=1 -v -timeout 0 -run '^(TestLongOutage|TestNewAddressBehindName|TestPacketLoss)$$' -cycles 1 | grep --line-buffered -e 'measured: ' -e '^--- ' -e '^ok' -e '^FAIL'
 
 faults: ## every system call that may fail, one at a time, of a server, an activation server and a device: all, or as many as fit into TIME=1h each; Linux, with strace
-	MUSTER_FAULTS=all $(GO) test ./internal/e2e ./cmd/muster-vendor ./client/spool -p 1 -count=1 -v -timeout 0 -run '^TestFailedCalls$$' | grep --line-buffered -v -e '^=== '
+	MUSTER_FAULTS=all $(GO) test ./internal/testing/e2e ./cmd/muster-vendor ./client/spool -p 1 -count=1 -v -timeout 0 -run '^TestFailedCalls$$' | grep --line-buffered -v -e '^=== '
 
 .PHONY: guest
 guest: ## run the manual's steps for the Debian package and for Docker, in qemu; Debian on amd64, as root

@@ -56,7 +56,7 @@ func checkFiles(t *testing.T, dist, version string) {
 	}
 }
 
-// followReadme runs the demo of an archive's README. TestReadmeOfArchive in internal/e2e runs its other commands.
+// followReadme runs the demo of an archive's README. TestReadmeOfArchive in internal/testing/e2e runs its other commands.
 func followReadme(t *testing.T, archive string) {
 	readme := readText(t, filepath.Join(archive, "README.md"))
 	blocks := strings.Split(readme, "```")

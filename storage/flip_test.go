@@ -26,7 +26,7 @@ import (
 // as a kill has left it.
 func fixture(t testing.TB) (path string, opt Options) {
 	t.Helper()
-	testdata := filepath.Join("..", "internal", "e2e", "testdata")
+	testdata := filepath.Join("..", "internal", "testing", "e2e", "testdata")
 	ring := &license.KeyRing{}
 	if err := ring.Add(must(license.ParsePublicKey(must(os.ReadFile(filepath.Join(testdata, "format-1.vendor.pub")))))); err != nil {
 		t.Fatal(err)

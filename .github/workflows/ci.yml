@@ -70,7 +70,7 @@ jobs:
       - uses: actions/setup-go@v6
         with:
           go-version-file: go.mod
-      # Only tests that pass under Wine: TestWindows in internal/e2e reads this step, and runs it there.
+      # Only tests that pass under Wine: TestWindows in internal/testing/e2e reads this step, and runs it there.
       # Go can't open a UDP socket in Wine, which the skipped test needs.
       - name: tests that pass under Wine
         run: >-

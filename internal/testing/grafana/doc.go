@@ -4,5 +4,5 @@
 //	go test -C internal/testing/grafana -count=1
 //
 // The library checks names and types of fields, but few of their values.
-// TestDashboards in internal/e2e runs the queries.
+// TestDashboards in internal/testing/e2e runs the queries.
 package grafana

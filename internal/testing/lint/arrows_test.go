@@ -256,7 +256,7 @@ func TestImportArrows(t *testing.T) {
 
 // importsAll says whether a package without a row in arrows may import everything.
 func importsAll(from string) bool {
-	return strings.HasPrefix(from, "cmd/") || from == "internal/e2e" || from == "internal/testing/lint" ||
+	return strings.HasPrefix(from, "cmd/") || from == "internal/testing/e2e" || from == "internal/testing/lint" ||
 		from == "internal/testing/remedies"
 }
 

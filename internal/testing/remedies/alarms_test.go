@@ -66,7 +66,7 @@ const (
 	needsBug      = "only a bug causes it"
 )
 
-// alarmsWithoutRow says why. TestRules in internal/e2e sees each of them begin and end.
+// alarmsWithoutRow says why. TestRules in internal/testing/e2e sees each of them begin and end.
 var alarmsWithoutRow = map[string]string{
 	"MusterQuotaExhausted":     "its remedies are those of error 120, in quotaRows",
 	"MusterRestarts":           "its remedies are those of startRows",

@@ -40,7 +40,7 @@ func (p *pod) place(text string) string { return p.places.Replace(p.fields.Repla
 // statefulSet is the one of deploy/kubernetes.
 func statefulSet(t *testing.T) (set *apps.StatefulSet) {
 	t.Helper()
-	for document := range strings.SplitSeq(readFile(t, "../../deploy/kubernetes/muster.yaml"), "\n---\n") {
+	for document := range strings.SplitSeq(readFile(t, "../../../deploy/kubernetes/muster.yaml"), "\n---\n") {
 		if !strings.Contains(document, "\nkind: StatefulSet\n") {
 			continue
 		}
@@ -55,7 +55,7 @@ func statefulSet(t *testing.T) (set *apps.StatefulSet) {
 
 // imageVariables are the settings in the license server's image.
 func imageVariables(t *testing.T) string {
-	line := regexp.MustCompile(`(?m)^ENV (MUSTER_.*)`).FindStringSubmatch(readFile(t, "../../deploy/Dockerfile"))
+	line := regexp.MustCompile(`(?m)^ENV (MUSTER_.*)`).FindStringSubmatch(readFile(t, "../../../deploy/Dockerfile"))
 	if line == nil {
 		t.Fatal("the Dockerfile has no settings")
 	}
@@ -179,7 +179,7 @@ func TestPodKeepsOperatorsHostNames(t *testing.T) {
 // inGuide returns the group of a pattern in the pages on containers.
 func inGuide(t *testing.T, pattern string) string {
 	match := regexp.MustCompile(pattern).FindStringSubmatch(
-		readFile(t, "../../docs/guides/containers.md") + readFile(t, "../../docs/reference/containers.md"))
+		readFile(t, "../../../docs/guides/containers.md") + readFile(t, "../../../docs/reference/containers.md"))
 	if match == nil {
 		t.Fatalf("the guide has nothing like %s", pattern)
 	}

@@ -50,14 +50,14 @@ type prometheusServer struct {
 func startPrometheus(t *testing.T, urls []string, more ...string) *prometheusServer {
 	server, tool := prometheusPath(t)
 	dir := t.TempDir()
-	config, err := os.ReadFile("../../deploy/prometheus/prometheus.yml")
+	config, err := os.ReadFile("../../../deploy/prometheus/prometheus.yml")
 	if err != nil {
 		t.Fatal(err)
 	}
 	targets := strings.ReplaceAll(strings.Join(urls, `", "`), "http://", "")
 	text := strings.ReplaceAll(string(config), "127.0.0.1:48080", targets)
 	text = strings.ReplaceAll(text, "_interval: 15s", "_interval: 1s")
-	rules, err := os.ReadFile("../../deploy/prometheus/rules.yml")
+	rules, err := os.ReadFile("../../../deploy/prometheus/rules.yml")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -276,7 +276,7 @@ func (p *prometheusServer) checkRules() {
 		p.t.Fatalf("rules: %+v", data)
 	}
 	helps := metricHelps(p.t)
-	operating, err := os.ReadFile("../../docs/OPERATING.md")
+	operating, err := os.ReadFile("../../../docs/OPERATING.md")
 	if err != nil {
 		p.t.Fatal(err)
 	}

@@ -17,7 +17,7 @@ import (
 func TestReadme(t *testing.T) {
 	proof.Slow(t)
 	t.Setenv("XDG_STATE_HOME", t.TempDir())
-	serving, application, _ := strings.Cut(readFile(t, "../../README.md"), "```go\n")
+	serving, application, _ := strings.Cut(readFile(t, "../../../README.md"), "```go\n")
 	r := newReader(t)
 	clone, folder := filepath.Join(r.dir, "muster"), filepath.Join(r.dir, "reader")
 	r.enterClone(clone)
@@ -44,7 +44,7 @@ func TestReadmeOfArchive(t *testing.T) {
 	proof.Slow(t)
 	t.Setenv("XDG_STATE_HOME", t.TempDir())
 	r := newReader(t)
-	if out, err := exec.Command("../../deploy/papers.sh", r.dir, "linux/amd64").CombinedOutput(); err != nil {
+	if out, err := exec.Command("../../../deploy/papers.sh", r.dir, "linux/amd64").CombinedOutput(); err != nil {
 		t.Fatalf("papers.sh: %v\n%s", err, out)
 	}
 	r.run(`ln -s "$(command -v muster)" "$(command -v muster-vendor)" .`)
@@ -67,11 +67,11 @@ func (r *reader) enter(dir string) {
 // enterClone goes on in a new repository with the sources of this checkout: links to its folders, and copies of its
 // files. Neither git nor go:embed follows a link to a file.
 func (r *reader) enterClone(dir string) {
-	names, err := exec.Command("git", "-C", "../..", "ls-tree", "--name-only", "HEAD").Output()
+	names, err := exec.Command("git", "-C", "../../..", "ls-tree", "--name-only", "HEAD").Output()
 	if err != nil {
 		r.t.Skipf("this is no checkout of git: %v", err)
 	}
-	checkout, err := filepath.Abs("../..")
+	checkout, err := filepath.Abs("../../..")
 	if err != nil {
 		r.t.Fatal(err)
 	}

@@ -44,7 +44,7 @@ func TestSystemdUnits(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, program := range []string{"muster", "muster-vendor"} {
-		text, err := os.ReadFile("../../deploy/" + program + ".service")
+		text, err := os.ReadFile("../../../deploy/" + program + ".service")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -70,11 +70,11 @@ func TestSystemdUnits(t *testing.T) {
 // node's place in its cluster, and containers also after a reboot. A Go program ends with 2 after a panic.
 func TestServersAreStartedAgain(t *testing.T) {
 	for file, words := range map[string][]string{
-		"../../deploy/muster.service":        {"WantedBy=multi-user.target\n", "Restart=always\n", fmt.Sprintf("RestartPreventExitStatus=%d %d\n", program.ExitSettings, program.ExitRemoved)},
-		"../../deploy/muster-vendor.service": {"WantedBy=multi-user.target\n", "Restart=always\n", fmt.Sprintf("RestartPreventExitStatus=%d\n", program.ExitSettings)},
-		"../../deploy/compose/compose.yaml":  {"restart: unless-stopped"},
-		"../../deploy/docker/compose.yaml":   {"restart: unless-stopped"},
-		"../../docs/reference/containers.md": {"docker run -d --restart unless-stopped"},
+		"../../../deploy/muster.service":        {"WantedBy=multi-user.target\n", "Restart=always\n", fmt.Sprintf("RestartPreventExitStatus=%d %d\n", program.ExitSettings, program.ExitRemoved)},
+		"../../../deploy/muster-vendor.service": {"WantedBy=multi-user.target\n", "Restart=always\n", fmt.Sprintf("RestartPreventExitStatus=%d\n", program.ExitSettings)},
+		"../../../deploy/compose/compose.yaml":  {"restart: unless-stopped"},
+		"../../../deploy/docker/compose.yaml":   {"restart: unless-stopped"},
+		"../../../docs/reference/containers.md": {"docker run -d --restart unless-stopped"},
 	} {
 		text, err := os.ReadFile(file)
 		if err != nil {
@@ -117,7 +117,7 @@ func TestReproducibleBuild(t *testing.T) {
 	if err != nil {
 		t.Skip("make is not installed")
 	}
-	root, err := filepath.Abs("../..")
+	root, err := filepath.Abs("../../..")
 	if err != nil {
 		t.Fatal(err)
 	}

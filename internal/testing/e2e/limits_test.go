@@ -34,7 +34,7 @@ func (w *world) mustExport(want map[string]int) {
 // Every limit has a row in the manual, with its default, and its metrics. [SOLD-5]
 func TestLimitsAreVisible(t *testing.T) {
 	w := newWorldN(t, server.Default().DevicesMax)
-	table := readFile(t, "../../docs/reference/limits.md")
+	table := readFile(t, "../../../docs/reference/limits.md")
 	limits := w.p.Decider.Fullness().Limits
 	for _, l := range limits {
 		if l.Name == "slots" {

@@ -31,7 +31,7 @@ var dashboardVariables = strings.NewReplacer(
 
 func readDashboard(t *testing.T, name string) (d dashboard) {
 	t.Helper()
-	data, err := os.ReadFile("../../deploy/grafana/" + name + ".json")
+	data, err := os.ReadFile("../../../deploy/grafana/" + name + ".json")
 	if err == nil {
 		err = json.Unmarshal(data, &d)
 	}

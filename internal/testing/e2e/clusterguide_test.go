@@ -31,7 +31,7 @@ type guideRow struct {
 
 func guideRows(t *testing.T) (rows []guideRow) {
 	t.Helper()
-	text, err := os.ReadFile("../../docs/guides/cluster.md")
+	text, err := os.ReadFile("../../../docs/guides/cluster.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -242,7 +242,7 @@ func TestClusterGuide(t *testing.T) {
 	s.do(err)
 	t.Cleanup(s.c.Kill)
 	s.withAccount(s.c.Servers[0])
-	rules, err := os.ReadFile("../../deploy/prometheus/rules.yml")
+	rules, err := os.ReadFile("../../../deploy/prometheus/rules.yml")
 	s.do(err)
 	for _, r := range guideRows(t) {
 		if r.alarm != "" && !strings.Contains(string(rules), "alert: "+r.alarm+"\n") {

@@ -99,7 +99,7 @@ func TestMetricsAreDocumented(t *testing.T) {
 			t.Errorf("%s has no help", name)
 		}
 	}
-	named := regexp.MustCompile(`muster_[a-z_]+`).FindAllString(readFile(t, "../../docs/METRICS.md"), -1)
+	named := regexp.MustCompile(`muster_[a-z_]+`).FindAllString(readFile(t, "../../../docs/METRICS.md"), -1)
 	for _, name := range named {
 		if helps[name] == "" {
 			t.Errorf("%s is documented, and is no metric", name)
@@ -125,7 +125,7 @@ func TestSeriesAreDocumented(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	page, err := os.ReadFile("../../docs/METRICS.md")
+	page, err := os.ReadFile("../../../docs/METRICS.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -22,7 +22,7 @@ import (
 // proxyBlocks are the configurations for a proxy in docs/PROXY.md.
 func proxyBlocks(t *testing.T, proxy string, want int) (blocks []string) {
 	t.Helper()
-	text, err := os.ReadFile("../../docs/PROXY.md")
+	text, err := os.ReadFile("../../../docs/PROXY.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -357,7 +357,7 @@ func runRules(t *testing.T, tool string, write func(*strings.Builder) (tested []
 	promtool(t, tool, "1m", b.String())
 }
 
-const rulesFile = "../../deploy/prometheus/rules.yml"
+const rulesFile = "../../../deploy/prometheus/rules.yml"
 
 // readByRules are the series whose metric the rules name. Promtool would spend most of its time on the others.
 func readByRules(s scraped) []string {

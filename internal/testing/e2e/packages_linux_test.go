@@ -26,7 +26,7 @@ func TestPackages(t *testing.T) { // [PKG-2]
 	dir := t.TempDir()
 	for _, name := range []string{"old", "new"} {
 		version := map[string]string{"old": "1.0.0", "new": "1.1.0"}[name]
-		if out, err := exec.Command("../../deploy/packages/build.sh", version, "amd64", built(t), dir).CombinedOutput(); err != nil {
+		if out, err := exec.Command("../../../deploy/packages/build.sh", version, "amd64", built(t), dir).CombinedOutput(); err != nil {
 			t.Fatalf("build.sh: %v\n%s", err, out)
 		}
 		for made, short := range map[string]string{"muster_" + version + "-1_amd64.deb": name + ".deb", "muster-" + version + "-1.x86_64.rpm": name + ".rpm"} {
@@ -48,13 +48,13 @@ func TestPackages(t *testing.T) { // [PKG-2]
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("go build: %v\n%s", err, out)
 	}
-	vendor := exec.Command("sh", "-ec", `../../deploy/packages/build.sh 1.1.0 amd64 "$0/muster-vendor" "$0"; cd "$0"
+	vendor := exec.Command("sh", "-ec", `../../../deploy/packages/build.sh 1.1.0 amd64 "$0/muster-vendor" "$0"; cd "$0"
 		mv muster-vendor_1.1.0-1_amd64.deb vendor.deb; mv muster-vendor-1.1.0-1.x86_64.rpm vendor.rpm
 		lintian --allow-root --fail-on error,warning --suppress-tags unstripped-binary-or-object vendor.deb`, dir)
 	if out, err := vendor.CombinedOutput(); err != nil {
 		t.Errorf("the packages of the activation server: %v\n%s", err, out)
 	}
-	out, err := exec.Command("../../deploy/packages/check.sh", dir).CombinedOutput()
+	out, err := exec.Command("../../../deploy/packages/check.sh", dir).CombinedOutput()
 	if err != nil || !strings.HasSuffix(string(out), "== all is well\n") {
 		t.Errorf("check.sh: %v\n%s", err, out)
 	}

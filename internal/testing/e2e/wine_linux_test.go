@@ -193,10 +193,10 @@ func (w *wine) settings(dir, data string) {
 func (w *wine) testInstaller(t *testing.T) {
 	w = w.in(t)
 	source, setup := t.TempDir(), filepath.Join(t.TempDir(), "muster-setup.exe")
-	w.must("../../deploy/manual.sh", source)
+	w.must("../../../deploy/manual.sh", source)
 	w.must("cp", w.exe, source)
 	w.must("makensis", "-V2", "-WX", "-DVERSION=1.0.0", "-DSOURCE="+source, "-DOUT="+setup,
-		"-DCOMPRESSOR="+proof.Size("lzma", "zlib"), "../../deploy/windows/muster.nsi")
+		"-DCOMPRESSOR="+proof.Size("lzma", "zlib"), "../../../deploy/windows/muster.nsi")
 	w.settings("ProgramData/muster", `C:\ProgramData\muster\data`)
 	var uuids []string
 	for _, options := range [][]string{{"/S", `/D=C:\licenses`}, {"/S"}} { // an upgrade finds the directory
@@ -219,7 +219,7 @@ func (w *wine) testInstaller(t *testing.T) {
 // testPackages runs the tests of the hosted CI's job for Windows.
 func (w *wine) testPackages(t *testing.T) {
 	step := regexp.MustCompile(`name: tests that pass under Wine\n +run: >-\n +go test((?:.+\n)+)`).
-		FindStringSubmatch(readFile(t, "../../.github/workflows/ci.yml"))
+		FindStringSubmatch(readFile(t, "../../../.github/workflows/ci.yml"))
 	if step == nil {
 		t.Fatal(`ci.yml has no step "tests that pass under Wine" that runs "go test"`)
 	}

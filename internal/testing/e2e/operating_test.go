@@ -25,7 +25,7 @@ import (
 // docs/reference/errors.md or docs/OPERATING.md, row by row.
 func operatingTable(t *testing.T, heading string) (rows []string) {
 	t.Helper()
-	text := readFile(t, "../../docs/reference/errors.md") + readFile(t, "../../docs/OPERATING.md")
+	text := readFile(t, "../../../docs/reference/errors.md") + readFile(t, "../../../docs/OPERATING.md")
 	_, section, found := strings.Cut(text, "\n## "+heading+"\n")
 	if !found {
 		t.Fatalf("the manual has no %q", heading)
@@ -75,7 +75,7 @@ func constants(t *testing.T, path string, match func(name string, spec *ast.Valu
 // The manual has a row for every reply code, exit code and alarm, and none
 // for what there is not.
 func TestOperatingTables(t *testing.T) {
-	codes := constants(t, "../../protocol/codes.go", func(_ string, spec *ast.ValueSpec) bool {
+	codes := constants(t, "../../../protocol/codes.go", func(_ string, spec *ast.ValueSpec) bool {
 		kind, ok := spec.Type.(*ast.Ident)
 		return ok && kind.Name == "Code"
 	})
@@ -86,10 +86,10 @@ func TestOperatingTables(t *testing.T) {
 	}
 	holdTable(t, "reply codes", rows, append(codes, "busy"))
 
-	exits := constants(t, "../../cmd/muster/program/program.go", func(name string, _ *ast.ValueSpec) bool { return strings.HasPrefix(name, "Exit") })
+	exits := constants(t, "../../../cmd/muster/program/program.go", func(name string, _ *ast.ValueSpec) bool { return strings.HasPrefix(name, "Exit") })
 	holdTable(t, "exit codes", operatingTable(t, "Exit codes"), exits)
 
-	rules, err := os.ReadFile("../../deploy/prometheus/rules.yml")
+	rules, err := os.ReadFile("../../../deploy/prometheus/rules.yml")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -230,7 +230,7 @@ func TestStartFaultsAreDocumented(t *testing.T) {
 	system := []string{syscall.EACCES.Error(), syscall.ENOSPC.Error(), syscall.EROFS.Error(), syscall.EMFILE.Error()}
 	for _, piece := range pieces {
 		if file := writtenIn[piece]; file != "" {
-			if text, err := os.ReadFile("../../" + file); err != nil || !bytes.Contains(text, []byte(piece)) {
+			if text, err := os.ReadFile("../../../" + file); err != nil || !bytes.Contains(text, []byte(piece)) {
 				t.Errorf("%q does not stand in %s, %v", piece, file, err)
 			}
 		} else if startFaults[piece] == nil && !slices.Contains(system, piece) {
@@ -265,7 +265,7 @@ func TestStartFaultsAreDocumented(t *testing.T) {
 		}
 	}
 	for _, path := range []string{"storage/datadir.go", "storage/format.go", "storage/identity.go", "storage/binding.go", "storage/store.go", "storage/badger.go", "storage/manifest.go", "server/server.go", "server/adminserver/server.go", "server/config.go", "cmd/muster/program/serve.go"} {
-		for _, text := range errorTexts(t, "../../"+path) {
+		for _, text := range errorTexts(t, "../../../"+path) {
 			// An error that wraps another one leaves the remedy to that.
 			if !strings.Contains(text, "%w") && !slices.ContainsFunc(pieces, func(p string) bool { return strings.Contains(text, p) }) {
 				t.Errorf("%s: %q has no row", path, text)
