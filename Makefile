@@ -23,16 +23,23 @@ SHELL   := /bin/bash -o pipefail
 export CGO_ENABLED = 0
 export GOFLAGS := -trimpath -gcflags=all=-dwarf=false -ldflags=-s $(shell $(GO) env GOFLAGS 2>/dev/null)
 
-.PHONY: judge lives compare outages faults help build install demo test proofs race race-compile lint lint-workflows fuzz sim crash bench sdks sdk-python sdk-typescript sdk-react-native version release keep cross typecheck sdk-c sdk-java sdk-android sdk-dotnet sdk-dotnet8 sdk-tutorial conformance
+# A comment "## GROUP: text" behind a target lists it in the help. All targets are phony.
+HELP_GROUPS = Everyday Proofs SDKs Measurements Checks Release
+.PHONY: $(shell sed -n 's/^\([a-z0-9-]*\):.*/\1/p' $(MAKEFILE_LIST))
 
 help:
-	@grep -E '^[a-z]+:.*##' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 10
+	@for group in $(HELP_GROUPS); do \
+	  echo "$$group"; \
+	  sed -n "s/^\([a-z0-9-]*\):.*## $$group: /\1 /p" $(MAKEFILE_LIST) | \
+	    while read -r target text; do printf '  %-17s %s\n' "$$target" "$$text"; done; \
+	  echo; \
+	done; echo 'CONTRIBUTING.md explains which tests to run.'
 
-build: ## build the programs into bin/
+build: ## Everyday: build the programs into bin/
 	$(BUILD) -o '$(BIN)/' ./cmd/...
 
 PREFIX =
-install: ## install the programs in Go's folder for programs, or in PREFIX/bin
+install: ## Everyday: install the programs; PREFIX=/usr/local chooses where
 	@prefix='$(PREFIX)'; prefix='$(DESTDIR)'$${prefix/#\~/$$HOME}; \
 	  if test -n '$(PREFIX)'; then mkdir -p "$$prefix/bin" && GOBIN=$$(cd "$$prefix/bin" && pwd) && export GOBIN || exit 1; \
 	  elif test -n "$$prefix"; then echo 'DESTDIR needs a PREFIX, such as PREFIX=/usr/local'; exit 1; fi; \
@@ -43,7 +50,8 @@ install: ## install the programs in Go's folder for programs, or in PREFIX/bin
 DURATION ?=
 DEVICES  ?= 2000
 VENDOR   ?=
-demo: ## a server with a company's history and DEVICES live devices, until Ctrl-C or DURATION=10s; VENDOR=yes: with the vendor
+# DURATION=10s ends the demo by itself. VENDOR=yes adds the vendor's side.
+demo: ## Everyday: run a server with live devices until Ctrl-C
 	@test -x bin/muster || echo "building muster; the first time takes a minute or two"
 	@$(BUILD) -o bin/ ./cmd/muster $(if $(VENDOR),./cmd/muster-vendor)
 	@bin/muster demo $(if $(VENDOR),--vendor) --devices $(DEVICES) $(if $(DURATION),--duration $(DURATION))
@@ -58,24 +66,23 @@ QUICK = GOGC=400 $(GO_TEST) -short -tags quick -vet=off -timeout 60m
 # Many tests wait for something, so twice as many run at a time as there are processors. The first packages give a
 # result soon; then come those that wait the longest.
 AT_ONCE = $$(( 2 * $$(getconf _NPROCESSORS_ONLN) ))
-# SLOW=run adds the tests that take seconds: those that call proof.Slow, and the packages that have hardly any others.
+# SLOW=run adds the tests that take seconds. Without it, packages that have only such tests are not even compiled.
 SLOW = skip
-SLOW_PACKAGES = server/replica server/judge activation/hostedtest internal/testing/released cmd/muster-bench sdk/conformance
+SLOW_PACKAGES = $(dir $(shell grep -rl --include='*_test.go' -F proof.SlowMain */))
 QUICK_PACKAGES = $(GO) list -tags quick -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' \
   ./protocol ./engine/table ./engine/catalog ./internal/testing/e2e ./client/... ./server/... ./storage/... ./... \
-  $(if $(filter skip,$(SLOW)),| grep -vx $(SLOW_PACKAGES:%=-e muster/%))
-test: ## the quick tests, in a few minutes; needs only Go. DAY=+400 runs them on another day
+  $(if $(filter run,$(SLOW)),,| grep -vx $(SLOW_PACKAGES:%/=-e muster/%))
+test: ## Everyday: run the quick tests; needs only Go
 	@packages=$$($(QUICK_PACKAGES)) && MUSTER_SLOW_TESTS=$(SLOW) $(QUICK) -p $(AT_ONCE) -parallel $(AT_ONCE) $$packages
 
 # ONLY chooses tests of proofs, race and guest by a flag of "go test", such as -run=Queue.
 ONLY ?=
 # With TIME, as in CI, a test that hangs prints its goroutines before the run is cut off.
-proofs: ## all tests, also the long ones: crashes, bad disks, browser tours
+proofs: ## Everyday: run all Go tests, also the long ones
 	$(GO_TEST) -vet=off -timeout $(if $(TIME),55m,80m) $(if $(ONLY),'$(ONLY)') ./internal/testing/e2e ./internal/testing/released \
 	  ./sdk/conformance ./server/... ./... # the longest first
 
-.PHONY: portable
-portable: ## test the sockets of Windows on this system, which for UDP are also those of macOS
+portable: ## Proofs: test the socket code of Windows and macOS here
 	$(GO_TEST) -vet=off -tags packagenet ./engine/front ./internal/datagram ./client
 	$(GO_TEST) -vet=off -tags packagenet ./internal/testing/e2e -run \
 	  "^($$(sed -n 's/^func \(Test[A-Za-z0-9]*\).*/\1/p' $(SOCKET_TESTS) | paste -sd'|' -))$$"
@@ -88,11 +95,11 @@ CONCURRENT = $$(grep -rlE --include=*.go '\bgo (func|[a-z.]+\()|\.Go\(|\.Paralle
 # as that of sync.Map, to the whole program, and the detector then reports races that are none.
 RACE = -race -gcflags=modernc.org/sqlite/lib=-race=false -gcflags=modernc.org/libc=-race=false
 # The race detector needs cgo; the programs that tests build do not. The packages that wait the longest come first.
-race: ## the quick and the slow tests under the race detector, of packages that start goroutines; simulations for TIME=20s each
-	MUSTER_PROOF_TIME=$(or $(TIME),20s) CGO_ENABLED=1 $(QUICK) $(RACE) $(if $(ONLY),'$(ONLY)') -exec 'env CGO_ENABLED=0' \
-	  -p $$(( $$(getconf _NPROCESSORS_ONLN) + 1 )) ./internal/testing/e2e ./server/replica $(CONCURRENT)
+# Only packages that start goroutines are tested. Each simulation runs for TIME, by default 20s.
+race: ## Everyday: run quick and slow tests under the race detector
+	MUSTER_SLOW_TESTS=run MUSTER_PROOF_TIME=$(or $(TIME),20s) CGO_ENABLED=1 $(QUICK) $(RACE) $(if $(ONLY),'$(ONLY)') \
+	  -exec 'env CGO_ENABLED=0' -p $$(( $$(getconf _NPROCESSORS_ONLN) + 1 )) ./internal/testing/e2e ./server/replica $(CONCURRENT)
 
-.PHONY: race-flags
 race-flags: # for other go commands that are to share the build cache with "make race"
 	@echo $(RACE)
 
@@ -100,7 +107,7 @@ race-compile: # fill the build cache for "make race"
 	CGO_ENABLED=1 $(GO) list $(RACE) -tags quick -export -test $(CONCURRENT) >/dev/null
 
 STATICCHECK = $(GO) run honnef.co/go/tools/cmd/staticcheck@v0.8.2
-lint: typecheck ## gofmt, go vet, staticcheck, the Go packages against each release, and the types for every platform
+lint: typecheck ## Everyday: check format, types and the public Go packages
 	@test -z "$$(gofmt -l .)" || { gofmt -l .; echo "gofmt would change these files"; exit 1; }
 	$(GO) vet -tags guest ./...
 	$(STATICCHECK) -tags guest ./...
@@ -108,24 +115,21 @@ lint: typecheck ## gofmt, go vet, staticcheck, the Go packages against each rele
 	internal/testing/released/apidiff.sh
 	$(GO) run ./internal/testing/released/publicnames
 
-.PHONY: reference
-reference: ## write the generated pages of docs/reference, and the descriptions of the APIs' fields
+reference: ## Everyday: write the generated pages of docs/reference
 	MUSTER_REFERENCE=write $(QUICK) -count=1 -p 1 -run '^TestReference$$' ./admin ./activation/api \
 	  ./cmd/muster/program ./cmd/muster-vendor ./internal/testing/reference
 
-.PHONY: public-names
-public-names: # write the list of the Go packages' public names, which "make lint" compares them with
+public-names: ## Checks: write the list of public Go names for lint
 	$(GO) run ./internal/testing/released/publicnames -update
 
-.PHONY: vulnerabilities
-vulnerabilities: ## known vulnerabilities in the Go code that muster calls; needs the internet
+vulnerabilities: ## Checks: run govulncheck; needs the internet
 	$(GO) run golang.org/x/vuln/cmd/govulncheck@v1.11.0 ./...
 
-lint-workflows: # the files for a hosted CI
+lint-workflows: ## Checks: check the GitHub workflows
 	$(GO) run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
 
 FUZZTIME ?= 60s
-fuzz: ## every fuzz target for FUZZTIME
+fuzz: ## Proofs: run each fuzz target for FUZZTIME=60s
 	@for package in $$($(GO) list ./...); do \
 	  for target in $$($(GO) test -list '^Fuzz' $$package | grep '^Fuzz'); do \
 	    echo "$$package $$target"; \
@@ -139,55 +143,57 @@ export MUSTER_PROOF_TIME := $(TIME)
 
 SEEDS ?= 1000
 SEED  ?= 0
-sim: ## seeded simulations of crashes, lost messages and bad disks, of a server and of a cluster: SEEDS from SEED on, or as many as fit into TIME=2m each
+# Simulations of a server and of a cluster: SEEDS from SEED on, or as many as fit into TIME=2m each.
+sim: ## Proofs: simulate crashes and bad disks for SEEDS=1000
 	$(GO) test ./server/sim -count=1 -v -timeout 0 -run '^(TestSimulation|TestCluster)$$' -seeds $(SEEDS) -seed $(SEED) | grep --line-buffered -v -e '^=== ' -e '^    --- PASS'
 
-judge: ## the promises of every license, over 10,000 random ones from SEED on
+judge: ## Proofs: check the promises of 10,000 random licenses
 	$(GO) test ./server/judge -count=1 -v -timeout 0 -seeds 10000 -seed $(SEED)
 
-lives: ## 1,000 buyers over three years, from SEED on: whoever has paid works, and nobody else
+lives: ## Proofs: follow 1,000 buyers over three years
 	$(GO) test ./server/judge -count=1 -v -timeout 0 -run TestLives -lives 1000 -seed $(SEED)
 
 CYCLES ?= 200
-crash: ## kill -9, power cuts and partitions of a real server and a cluster under load: CYCLES, or for TIME=1m each; Linux, as root
+# Real servers and clusters under load, on Linux: CYCLES, or for TIME=1m each.
+crash: ## Proofs: kill servers and cut their power; as root
 	$(GO) test ./internal/testing/e2e -count=1 -v -timeout 0 -run '^(TestKillNine|TestPowerCut|TestClusterFaults|TestPartitions)$$' -cycles $(CYCLES)
 
-outages: ## how soon a cluster leads again after two minutes without a network, and after a new address; elections while packets are lost: half an hour; Linux, as root, with nft
+# Measures how soon a cluster recovers from outages, new addresses and packet loss. It takes half an hour, and needs nft.
+outages: ## Proofs: cut the network of a cluster; as root
 	$(GO) test ./internal/testing/e2e -count=1 -v -timeout 0 -run '^(TestLongOutage|TestNewAddressBehindName|TestPacketLoss)$$' -cycles 1 | grep --line-buffered -e 'measured: ' -e '^--- ' -e '^ok' -e '^FAIL'
 
-faults: ## every system call that may fail, one at a time, of a server, an activation server and a device: all, or as many as fit into TIME=1h each; Linux, with strace
+# For a server, an activation server and a device: all calls, or as many as fit into TIME=1h each.
+faults: ## Proofs: fail each system call in turn; needs strace
 	MUSTER_FAULTS=all $(GO) test ./internal/testing/e2e ./cmd/muster-vendor ./client/spool -p 1 -count=1 -v -timeout 0 -run '^TestFailedCalls$$' | grep --line-buffered -v -e '^=== '
 
-.PHONY: guest
-guest: ## run the manual's steps for the Debian package and for Docker, in qemu; Debian on amd64, as root
+guest: ## Proofs: test the .deb and the image in qemu; as root
 	$(GO) test -tags guest ./internal/testing/guest -count=1 -v -vet=off -timeout 2h $(if $(ONLY),'$(ONLY)')
 
-bench: build ## measure what a report costs the server, beside bare echoes
+bench: build ## Everyday: measure what a report costs the server
 	bin/muster-bench
 
 WITH ?=
 # license/releases.go has the commit of each release, also in a clone without tags.
 WITH_COMMIT = $(or $(shell awk -F'"' '/Release[0-9]+:/ && $$2 == "$(WITH)" { print $$4 }' license/releases.go),$(WITH))
-.PHONY: other-release goals
 other-release: # build the server of the release or commit WITH
 	@git cat-file -e '$(WITH_COMMIT)^{commit}' || { echo 'give a release or a commit, as in "make compare WITH=1.0.0"'; exit 1; }
 	rm -rf bin/compare && mkdir -p bin/compare && git archive '$(WITH_COMMIT)' | tar -x -C bin/compare
 	cd bin/compare && $(GO) build -o '../muster-$(WITH)' ./cmd/muster
 	rm -r bin/compare
 
-compare: build other-release ## measure what requests cost the server, beside that of another release: WITH=VERSION
+compare: build other-release ## Measurements: compare the cost of requests WITH=1.1.0
 	bin/muster-bench releases 'bin/muster-$(WITH)'
 
 # Rows and flags, such as 'datagram redis --rounds 3'.
 GOALS ?=
-goals: build other-release ## measure the SDKs' traffic beside another release, an echo and Redis: WITH=VERSION
+goals: build other-release ## Measurements: compare with an echo, Redis and WITH=1.1.0
 	$(BUILD) -tags packagenet -o bin/muster-packagenet ./cmd/muster
 	bin/muster-bench goals --older 'bin/muster-$(WITH)' --packagenet bin/muster-packagenet $(GOALS)
 
 SDK_PARTS = sdk-c sdk-python sdk-java sdk-android sdk-dotnet sdk-dotnet8 sdk-typescript sdk-react-native sdk-tutorial conformance
 # Parts to leave out, such as sdk-c after "make proofs", which has the same tests.
 WITHOUT ?=
-sdks: build ## build and test the SDKs that this machine has tools for
+sdks: build ## Everyday: test the SDKs that this machine has tools for
 	@builds=$$(mktemp -d) && trap 'rm -rf "$$builds"' EXIT && LIBMUSTER_BUILDS=$$builds \
 	  $(MAKE) --no-print-directory $(filter-out $(WITHOUT),$(SDK_PARTS))
 
@@ -195,77 +201,80 @@ sdks: build ## build and test the SDKs that this machine has tools for
 SDKS ?=
 skip = { echo "skipped: $(1)"; test '$(SDKS)' != required; }
 
-sdk-c: # one package at a time, so that the library is built once
+# One package at a time, so that the library is built once.
+sdk-c: ## SDKs: test C and C++
 	@if test "$$(command -v gcc g++ cmake pkg-config | wc -l)" = 4; \
 	  then $(GO) test -count=1 -p 1 ./cmd/libmuster ./sdk/native ./sdk/c; else $(call skip,C and C++: they need gcc g++ cmake pkg-config); fi
 
-sdk-python:
+sdk-python: ## SDKs: test Python
 	@if $(PYTHON) -c 'import sys, venv, ensurepip; sys.exit(sys.version_info < (3, 9))' 2>/dev/null && command -v gcc >/dev/null; \
 	  then PYTHON=$(PYTHON) sdk/python/check.sh; else $(call skip,Python: it needs gcc and the Debian package python3-venv); fi
 
-sdk-java:
+sdk-java: ## SDKs: test Java
 	@if test "$$(command -v javac mvn | wc -l)" = 2; \
 	  then cd sdk/java && mvn -q -B verify; else $(call skip,Java: it needs the Debian packages default-jdk-headless maven); fi
 
-sdk-android:
+sdk-android: ## SDKs: test Android
 	@if test "$$($(GO) env GOHOSTARCH) $$(command -v javac mvn unzip | wc -l)" = 'amd64 3'; \
 	  then sdk/android/check.sh; else $(call skip,Android: it needs amd64 and the Debian packages default-jdk-headless maven unzip); fi
 
-sdk-dotnet:
+sdk-dotnet: ## SDKs: test C# on Mono
 	@if test "$$(command -v gcc mcs monodis nunit-console pkg-config | wc -l)" = 5; \
 	  then sdk/dotnet/check.sh; else $(call skip,C#: it needs gcc and the Debian packages mono-devel mono-utils nunit-console); fi
 
-sdk-dotnet8:
+sdk-dotnet8: ## SDKs: test C# on .NET 8 and 10
 	@if test "$$(command -v gcc dotnet | wc -l)" = 2; \
 	  then SDKS=$(SDKS) sdk/dotnet/check-net8.sh; else $(call skip,C# on .NET 8: it needs gcc and the .NET SDK 8 with ASP.NET Core); fi
 
-sdk-typescript:
+sdk-typescript: ## SDKs: test TypeScript
 	@cd sdk/typescript && if node -e 'process.exit(parseInt(process.versions.node) < 20 ? 1 : 0)' 2>/dev/null && command -v npm >/dev/null; \
 	  then npm ci --silent --prefer-offline && npm test; else $(call skip,TypeScript: it needs Node 20 or newer with npm); fi
 
-sdk-react-native:
+sdk-react-native: ## SDKs: test React Native
 	@if test "$$($(GO) env GOHOSTARCH) $$(command -v npm jsc | wc -l)" = 'amd64 2'; \
 	  then $(GO) test -count=1 -tags engines ./sdk/react-native; \
 	  else $(call skip,React Native: it needs amd64 with npm and the Debian package libjavascriptcoregtk-4.0-bin); fi
 
-sdk-tutorial: # "make release" for this machine, and "License your first application" with its files and from a git URL
+sdk-tutorial: ## SDKs: follow the tutorial with a release's files
 	@if test "$$($(GO) env GOHOSTARCH) $$(command -v g++ javac mvn mcs nunit-console dotnet npm zip unzip | wc -l)" = 'amd64 9'; \
 	  then PYTHON=$(PYTHON) $(GO) test -count=1 -timeout 30m -tags packages ./sdk; \
 	  else $(call skip,the tutorial: it needs amd64 with zip and unzip and the tools of all SDKs); fi
 
-sdk-publish: # publishing, to registries on this machine; it takes minutes, and is no part of "make sdks"
+# It takes minutes, and is no part of "make sdks".
+sdk-publish: ## SDKs: publish to stand-ins for the registries
 	PYTHON=$(PYTHON) $(GO) test -count=1 -timeout 30m -tags publish -run 'TestPublish|TestSourceDistribution' ./sdk
 
 LIVES ?= 20
 # Further flags, such as '--sdk java --sample 3'.
 CONFORMANCE ?=
-conformance: # every SDK against a real server: cases, and LIVES random lives of a device, those after SEED
+# After the cases come LIVES random lives of a device, those after SEED.
+conformance: ## SDKs: run the shared cases with every SDK
 	SDKS=$(SDKS) PYTHON=$(PYTHON) $(GO) run ./sdk/conformance --lives $(LIVES) --seed $$(( $(SEED) + 1 )) $(CONFORMANCE)
 
 OTHER_PLATFORMS = $(filter-out $(shell $(GO) env GOOS)/$(shell $(GO) env GOARCH),$(or $(PLATFORMS),linux/amd64 linux/arm64 darwin/arm64 windows/amd64))
-cross: # compile for the other platforms
+cross: ## Checks: compile for the other platforms
 	@for platform in $(OTHER_PLATFORMS); do \
 	  echo "$$platform"; \
 	  GOOS=$${platform%/*} GOARCH=$${platform#*/} $(GO) build ./... || exit 1; \
 	done
 
-typecheck: # check the types for the other platforms, in tests too
+typecheck: ## Checks: check the types for the other platforms
 	@for platform in $(OTHER_PLATFORMS); do \
 	  echo "$$platform"; \
 	  $(GO) run -exec "env GOOS=$${platform%/*} GOARCH=$${platform#*/}" ./internal/testing/typecheck || exit 1; \
 	done
 
-version: ## write version RELEASE into the sources and the SDKs' package files
+version: ## Release: write RELEASE=1.2.3 into sources and packages
 	deploy/version.sh set '$(RELEASE)'
 
-release: ## archives, packages, SDKs, SBOMs and checksums into dist/, for all platforms or PLATFORMS=linux/amd64
+release: ## Release: write archives, packages and SDKs into dist/
 	@GO=$(GO) PYTHON=$(PYTHON) SDKS=$(SDKS) deploy/release.sh '$(or $(VERSION),$(RELEASE))' $(PLATFORMS)
 
-keep: ## keep what version RELEASE stores and offers, for the tests of all later ones; OF=COMMIT for an earlier commit
+# OF=COMMIT records an earlier commit.
+keep: ## Release: record this release for the upgrade tests
 	@[[ '$(RELEASE)' != *-dev ]] || { echo '$(RELEASE) is no release: see docs/internals/RELEASING.md'; exit 1; }
 	$(GO) test ./internal/testing/released -count=1 -run '^TestReleases$$' -record $(RELEASE) $(if $(OF),-today $(OF))
 
-.PHONY: publish sdk-publish
 DRY ?=
-publish: ## upload the SDKs in dist/ to npm, PyPI, NuGet and Maven Central; DRY=yes only checks packages and credentials
+publish: ## Release: upload the SDKs in dist/; DRY=yes only checks
 	PYTHON=$(PYTHON) sdk/publish.sh dist $(RELEASE) $(if $(DRY),--dry-run)

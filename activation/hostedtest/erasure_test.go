@@ -92,7 +92,6 @@ func (b *bed) namedUser(key, name string) *spool.Spool {
 
 // [SALE-7]
 func TestErasure(t *testing.T) {
-	proof.Slow(t)
 	b := newBed(t)
 	host := b.Hosts[0]
 	e, pc := b.twoBuyers()
@@ -134,7 +133,6 @@ func (b *bed) restoreHost(backup []byte) {
 }
 
 func TestErasureOutlastsOutageAndRestore(t *testing.T) {
-	proof.Slow(t)
 	b := newBed(t)
 	host := b.Hosts[0]
 	e, _ := b.twoBuyers()
@@ -161,7 +159,6 @@ func TestErasureOutlastsOutageAndRestore(t *testing.T) {
 }
 
 func TestErasureReachesEveryNode(t *testing.T) {
-	proof.Slow(t)
 	b := newBed(t)
 	b.must(b.Call("DELETE", "hosts/host1", nil, nil))
 	c, err := b.AddCluster("cluster", 3, func(*server.Config) {})
@@ -183,7 +180,6 @@ func TestErasureReachesEveryNode(t *testing.T) {
 
 // A sale that a restore has lost comes back under an interim id, and with another customer number than on its host.
 func TestErasureOfAResentSale(t *testing.T) {
-	proof.Slow(t)
 	b := newBed(t)
 	host, restore := b.Hosts[0], b.backup()
 	var e api.Entitlement

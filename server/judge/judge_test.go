@@ -32,7 +32,7 @@ func TestMain(m *testing.M) {
 	machine.BootClock = func() time.Duration { return time.Since(beginning) + time.Hour }
 	hashcost.Lower()
 	debug.SetGCPercent(800) // the heap is a few megabytes
-	m.Run()
+	proof.SlowMain(m)
 }
 
 func TestPromises(t *testing.T) {

@@ -235,10 +235,7 @@ var raftPlants = []plant{
 // TestPlantedBugs builds the product with one known bug at a time and wants the
 // simulation to find it.
 func TestPlantedBugs(t *testing.T) {
-	proof.Long(t)
-	if testing.Short() {
-		t.Skip("builds the product a dozen times")
-	}
+	proof.Long(t) // it builds the product a dozen times
 	if proof.Race {
 		t.Skip("the simulation under the race detector is TestSimulation")
 	}

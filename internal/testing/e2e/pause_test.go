@@ -26,9 +26,7 @@ var (
 // batches, up to the bound of the highest bucket that was met.
 func TestCheckpointPause(t *testing.T) {
 	proof.Long(t)
-	if testing.Short() {
-		t.Skip("a checkpoint begins after 256 MiB of journal")
-	}
+	proof.Long(t) // a checkpoint begins after 256 MiB of journal
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute+time.Duration(*pausePasses)*10*time.Minute)
 	defer cancel()
 	server, err := bench.StartServer(ctx, bench.ServerOptions{Binary: built(t), Dir: t.TempDir(), CPU: -1, Stderr: os.Stderr, Items: bench.SeatsAndScans(*pauseDevices)})

@@ -1,28 +1,45 @@
-// Package proof tells long tests from quick ones: those that prove something by
-// repetition, or start many real programs. It also has what tests wait with.
+// Package proof sorts tests by their length, and has what tests wait with.
+//
+// go test -short runs the quick tests, as "make test" does. It skips the [Slow] ones, which take seconds, and the [Long]
+// ones, which prove something by repetition or start many real programs.
 package proof
 
 import (
+	"flag"
+	"fmt"
 	"os"
 	"testing"
 )
 
-// Long skips a test where only quick ones are wanted ("make test", go test -short).
+// Long skips a test under -short. A file with such tests that needs a large library has the build constraint !quick
+// instead, so that "make test" does not compile it.
 func Long(t testing.TB) {
 	t.Helper()
 	if testing.Short() {
-		t.Skip("a long proof: \"make proofs\" runs it")
+		t.Skip(`a long proof: "make proofs" runs it`)
 	}
 }
 
-// Slow skips a test in "make test", because it takes seconds. Unlike a [Long] one, it runs in "make race" and with
-// go test -short.
+// Slow skips a test under -short, unless MUSTER_SLOW_TESTS is "run", as in "make race" and "make test SLOW=run".
 func Slow(t testing.TB) {
 	t.Helper()
-	if os.Getenv("MUSTER_SLOW_TESTS") == "skip" {
-		t.Skip("a slow test: \"make proofs\" runs it")
+	if skipsSlow() {
+		t.Skip(`a slow test: "make test SLOW=run" runs it`)
 	}
 }
+
+// SlowMain replaces m.Run in the TestMain of a package whose tests are all [Slow]. "make test" finds the call, and
+// does not compile the package's tests.
+func SlowMain(m *testing.M) (exitCode int) {
+	flag.Parse()
+	if skipsSlow() {
+		fmt.Println(`skipped: slow tests; "make test SLOW=run" runs them`)
+		return 0
+	}
+	return m.Run()
+}
+
+func skipsSlow() bool { return testing.Short() && os.Getenv("MUSTER_SLOW_TESTS") != "run" }
 
 // BuildEnv is the environment in which tests build programs: without C, as "make build" makes
 // them. The quick tests build them as they are built themselves, so that nothing is compiled twice.

@@ -99,7 +99,7 @@ func TestMain(m *testing.M) {
 			panic(err)
 		}
 	}
-	code := m.Run()
+	code := proof.SlowMain(m)
 	os.RemoveAll(todaysDir)
 	os.Exit(code)
 }

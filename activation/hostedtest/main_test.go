@@ -1,0 +1,9 @@
+package hostedtest
+
+import (
+	"testing"
+
+	"muster/internal/testing/proof"
+)
+
+func TestMain(m *testing.M) { proof.SlowMain(m) }

@@ -1,0 +1,9 @@
+package replica_test
+
+import (
+	"testing"
+
+	"muster/internal/testing/proof"
+)
+
+func TestMain(m *testing.M) { proof.SlowMain(m) }
