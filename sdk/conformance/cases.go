@@ -24,7 +24,7 @@ type namedCase struct {
 	run  func(*world)
 }
 
-// cases are the rows of the table in docs/internals/CONFORMANCE.md.
+// cases are what every SDK has to do. docs/internals/CONFORMANCE.md lists the exceptions.
 var cases = []namedCase{
 	{"grants are verified and used offline", offline},
 	{"lost, doubled and delayed messages, cut connections", badNetwork},

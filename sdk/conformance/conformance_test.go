@@ -3,6 +3,7 @@
 package main
 
 import (
+	"fmt"
 	"os"
 	"strings"
 	"testing"
@@ -75,14 +76,32 @@ func TestTable(t *testing.T) {
 	if err := os.WriteFile(page, []byte("before\n"+tableBegin+"outdated\n"+tableEnd+"after\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	s := &suite{columns: []column{{sdk: sdk{name: "Go"}, results: map[string]string{livesRow: "5 of 5"}, notes: []string{"Go, a case: no root"}}}}
+	phone := column{sdk: sdk{name: "Phone"}, passed: 3, exceptions: []exception{
+		{"a copy", "one process"}, {"a full disk", "**failed**"}, {"two programs", "one process"},
+	}}
+	homes := 0
+	for _, one := range cases {
+		if strings.HasPrefix(one.name, "defaults: ") {
+			phone.exceptions = append(phone.exceptions, exception{one.name, "no home"})
+			homes++
+		}
+	}
+	s := &suite{columns: []column{{sdk: sdk{name: "Go"}, passed: len(cases), lives: "5 of 5"}, phone}}
 	if err := s.write(page); err != nil {
 		t.Fatal(err)
 	}
-	got, err := os.ReadFile(page)
-	text := string(got)
-	if err != nil || !strings.HasPrefix(text, "before\n"+tableBegin+"| case | Go |\n") || !strings.HasSuffix(text, tableEnd+"after\n") ||
-		!strings.Contains(text, "| 5 of 5 |") || !strings.Contains(text, "no root.") || strings.Contains(text, "outdated") {
-		t.Errorf("the page is now, with %v:\n%s", err, text)
+	want := "before\n" + tableBegin + fmt.Sprintf(`| SDK | cases passed | random lives passed |
+|---|---|---|
+| Go | %[1]d of %[1]d | 5 of 5 |
+| Phone | 3 of %[1]d | not run |
+
+| SDK | exception | cases |
+|---|---|---|
+| Phone | one process | a copy; two programs |
+| Phone | **failed** | a full disk |
+| Phone | no home | all %[2]d cases *defaults* |
+`, len(cases), homes) + tableEnd + "after\n"
+	if got, err := os.ReadFile(page); err != nil || string(got) != want {
+		t.Errorf("got, with error %v:\n%s\nwant:\n%s", err, got, want)
 	}
 }

@@ -87,13 +87,17 @@ type suite struct {
 	directory string
 }
 
-// column is what came out for one SDK, by the names of cases.
+// column is the outcome for one SDK.
 type column struct {
-	sdk      sdk
-	results  map[string]string
-	notes    []string
-	failures []error
+	sdk        sdk
+	passed     int    // cases
+	lives      string // such as "20 of 20"; empty if none were run
+	exceptions []exception
+	failures   []error
 }
+
+// exception is a case that failed, or does not apply to an SDK.
+type exception struct{ name, reason string }
 
 const (
 	good   = "✓"
@@ -152,7 +156,7 @@ func startBeside(of sdk, chosen []namedCase) map[string]chan error {
 
 // test runs cases and the random lives against one SDK.
 func (s *suite) test(line string, chosen []namedCase, out io.Writer) (column, error) {
-	c := column{results: map[string]string{}}
+	var c column
 	var err error
 	if c.sdk, err = introduce(line); err != nil {
 		return c, err
@@ -168,17 +172,16 @@ func (s *suite) test(line string, chosen []namedCase, out io.Writer) (column, er
 		}
 		result, missing := good, cannot{}
 		switch {
-		case errors.Is(err, cannot{errNoHome}): // one note for all such cases
-			result = absent
-			c.notes = slices.Compact(append(c.notes, fmt.Sprintf("%s, defaults: %v", c.sdk.name, err)))
 		case errors.As(err, &missing):
 			result = absent
-			c.notes = append(c.notes, fmt.Sprintf("%s, %s: %v", c.sdk.name, one.name, err))
+			c.exceptions = append(c.exceptions, exception{one.name, err.Error()})
 		case err != nil:
 			result = bad
+			c.exceptions = append(c.exceptions, exception{one.name, "**failed**"})
 			c.failures = append(c.failures, fmt.Errorf("%s, %s: %w", c.sdk.name, one.name, err))
+		default:
+			c.passed++
 		}
-		c.results[one.name] = result
 		fmt.Fprintf(out, "  %s %s (%.1f s)\n", result, one.name, time.Since(began).Seconds())
 		if err != nil {
 			fmt.Fprintf(out, "      %v\n", strings.ReplaceAll(err.Error(), "\n", "\n      "))
@@ -224,7 +227,7 @@ func runCase(of sdk, f func(*world)) (err error) {
 	return nil
 }
 
-// livesRow is the name of the row for random lives.
+// livesRow names the random lives in the output.
 const livesRow = "random lives: kill -9 in two processes, over a bad network"
 
 // worldsMax is how many servers run side by side.
@@ -278,60 +281,9 @@ func (s *suite) allLives(c *column, out io.Writer) error {
 		})
 	}
 	worlds.Wait()
-	c.results[livesRow] = fmt.Sprintf("%d of %d", s.lives-failed, s.lives)
-	fmt.Fprintf(out, "  %s %s: %s (%.0f s)\n", map[bool]string{true: good, false: bad}[failed == 0], livesRow, c.results[livesRow], time.Since(started).Seconds())
+	c.lives = fmt.Sprintf("%d of %d", s.lives-failed, s.lives)
+	fmt.Fprintf(out, "  %s %s: %s (%.0f s)\n", map[bool]string{true: good, false: bad}[failed == 0], livesRow, c.lives, time.Since(started).Seconds())
 	return errors.Join(errs...)
-}
-
-// The table stands between these lines of a page.
-const (
-	tableBegin = "<!-- written by sdk/conformance -->\n"
-	tableEnd   = "<!-- end -->\n"
-)
-
-// write replaces the table of a page.
-func (s *suite) write(path string) error {
-	page, err := os.ReadFile(path)
-	if err != nil {
-		return err
-	}
-	before, rest, begins := strings.Cut(string(page), tableBegin)
-	_, after, ends := strings.Cut(rest, tableEnd)
-	if !begins || !ends {
-		return fmt.Errorf("%s has no lines %q and %q for the table", path, strings.TrimSpace(tableBegin), strings.TrimSpace(tableEnd))
-	}
-	return os.WriteFile(path, []byte(before+tableBegin+s.table()+tableEnd+after), 0o644)
-}
-
-// table is SDK × case, in Markdown.
-func (s *suite) table() string {
-	var b strings.Builder
-	b.WriteString("| case |")
-	for _, c := range s.columns {
-		fmt.Fprintf(&b, " %s |", c.sdk.name)
-	}
-	b.WriteString("\n|---|" + strings.Repeat("---|", len(s.columns)) + "\n")
-	names := []string{}
-	for _, c := range cases {
-		names = append(names, c.name)
-	}
-	for _, name := range append(names, livesRow) {
-		row := "| " + name + " |"
-		for _, c := range s.columns {
-			result := c.results[name]
-			if result == "" {
-				result = "not run"
-			}
-			row += " " + result + " |"
-		}
-		b.WriteString(row + "\n")
-	}
-	for _, c := range s.columns {
-		for _, note := range c.notes {
-			fmt.Fprintf(&b, "\n%s %s.\n", absent, note)
-		}
-	}
-	return b.String()
 }
 
 // own are the SDKs of this repository. Each has a script driver.sh in its folder of sdk/
