@@ -31,7 +31,7 @@ func (a *auditAPI) routes() []route {
 			Summary: "Show who changed what, newest first"},
 		{Method: "GET", Path: "/api/v1/audit/export", Needs: access.ScopeRead,
 			Handler: rest.Plain(a.exportAudit, jsonLines),
-			Summary: "Export the audit as it was written, oldest first, an entry a line"},
+			Summary: "Export the audit as it was written, oldest first, one entry per line"},
 	}
 }
 
@@ -88,7 +88,7 @@ func (a *eventAPI) routes() []route {
 	return []route{
 		{Method: "GET", Path: "/api/v1/events", Needs: access.ScopeRead,
 			Handler: rest.Plain(a.streamEvents, eventStream), Query: rest.Query{itemsParam},
-			Summary: "Server-sent events: state, counts and usage, when they change; item may be given several times"},
+			Summary: "Stream changes of state, counts and usage as server-sent events; item may be repeated"},
 	}
 }
 

@@ -40,9 +40,9 @@ func (a *backupAPI) routes() []route {
 	return []route{
 		{Method: "GET", Path: "/api/v1/backup", Needs: access.ScopeWrite, Handler: rest.Plain(a.sendBackup, zstdFile),
 			Leaderless: true,
-			Summary:    "Back the data directory up while it is served; the backup holds the server's private keys"},
+			Summary:    "Download a backup of the running server; it holds the server's private keys"},
 		{Method: "GET", Path: "/api/v1/backups", Needs: access.ScopeRead, Handler: rest.Gives(a.keeper.List),
-			OnLeader: true, Leaderless: true, Summary: "Show the schedule of backups, and those in the server's folder"},
+			OnLeader: true, Leaderless: true, Summary: "Show the backup schedule, and list the backups in the server's folder"},
 		{Method: "POST", Path: "/api/v1/backups", Needs: access.ScopeWrite,
 			Handler: rest.Plain(a.keeper.BackUpNow, backups.File{}), Status: 201, Query: rest.Query{rest.NewFolder},
 			Summary: "Write a backup into the server's folder"},
@@ -50,7 +50,7 @@ func (a *backupAPI) routes() []route {
 			Handler: rest.Plain(a.sendFile, zstdFile), Leaderless: true,
 			Summary: "Download a backup from the server's folder"},
 		{Method: "PUT", Path: "/api/v1/backup-schedule", Needs: access.ScopeWrite, Handler: rest.JSON(a.keeper.SetSchedule),
-			Summary: "Set how often the server backs itself up, and how many backups it keeps"},
+			Summary: "Set the backup schedule, and how many backups to keep"},
 	}
 }
 

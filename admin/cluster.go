@@ -46,7 +46,7 @@ type Cluster interface {
 	// cost. It refuses if the changes of more than lossMax are lost. It begins again for that, and the
 	// audit says who wanted it. [HA-3]
 	Promote(ctx context.Context, by string, lossMax time.Duration) (cost string, err error)
-	// Wait sets for how many seconds a main waits for its standby before it goes on alone, 0:
+	// Wait sets for how many seconds a main waits for its standby before it continues alone, 0:
 	// it never does.
 	Wait(edit Edit, seconds int) error
 	// Uncounted is what this node has counted, if the others went on without it. [HA-10]
@@ -120,21 +120,21 @@ type Promotion struct {
 
 // Wait is how long a main waits for its standby.
 type Wait struct {
-	Seconds int `json:"seconds"` // how many seconds the main waits before it goes on alone; 0: without end
+	Seconds int `json:"seconds"` // how many seconds the main waits before it continues alone; 0: without end
 }
 
 // ClusterStatus is how a cluster is.
 type ClusterStatus struct {
 	Clustered bool `json:"clustered"` // the server is a node of a cluster; if not, the other fields are empty
-	// Starts at 1, and counts up when a part of the cluster goes on without the rest.
+	// Starts at 1, and rises when some nodes continue without the others.
 	Epoch  uint64       `json:"epoch,omitempty"`
 	Leader string       `json:"leader,omitempty"` // the name of the node that leads; missing while none does
 	Nodes  []NodeStatus `json:"nodes,omitempty"`  // the members of the cluster
 	// Alone says that a main has gone on without its standby.
 	Alone bool `json:"alone,omitempty"`
-	// How many seconds a main waits for its standby before it goes on alone; missing: without end.
+	// How many seconds a main waits for its standby before it continues alone; missing: without end.
 	Wait int `json:"waitSeconds,omitempty"`
-	// Promotion says what may be lost if the node that answers goes on without the other
+	// Promotion says what may be lost if the answering node continues without the other
 	// one of a pair; missing where it can't.
 	Promotion string `json:"promotion,omitempty"`
 	// How many seconds of the other node's changes a promotion may lose.
@@ -188,7 +188,7 @@ type clusterAPI struct {
 func (a *clusterAPI) routes() []route {
 	return []route{
 		{Method: "GET", Path: "/api/v1/cluster", Needs: access.ScopeRead, Handler: rest.Gives(a.show), Local: true,
-			Summary: "Show the nodes of the cluster, and how they are"},
+			Summary: "Show the nodes of the cluster, and their state"},
 		{Method: "POST", Path: "/api/v1/cluster", Needs: access.ScopeWrite, Handler: rest.Takes(a.begin), Status: 202,
 			Local: true, Summary: "Make this server a cluster, which other nodes can join"},
 		{Method: "POST", Path: "/api/v1/cluster/invitations", Needs: access.ScopeWrite, Handler: rest.Gives(a.invite),
@@ -197,18 +197,18 @@ func (a *clusterAPI) routes() []route {
 			Summary: "Hand leadership to another node"},
 		{Method: "POST", Path: "/api/v1/cluster/promotion", Needs: access.ScopeWrite,
 			Handler: rest.Gives(a.promote).Taking(rest.Optional{Body: AcceptedLoss{}}), Status: 202, Local: true,
-			Summary: "Have this node of a pair go on without the other one, which is lost. Without a body, the " +
+			Summary: "Promote this node of a pair, so that it serves without the lost node. Without a body, the " +
 				"changes of an hour may be lost"},
 		{Method: "GET", Path: "/api/v1/cluster/uncounted", Needs: access.ScopeWrite, Handler: rest.Gives(a.uncounted),
-			Local: true, Summary: "Export the reports of a node that its cluster went on without"},
+			Local: true, Summary: "Export the reports of a node that its cluster has left behind"},
 		{Method: "POST", Path: "/api/v1/cluster/uncounted", Needs: access.ScopeWrite, Handler: rest.JSON(a.bring),
 			BodyMax: UncountedMax,
-			Summary: "Count the reports of a node that this cluster went on without. Each counts once, however " +
+			Summary: "Import the reports of a node that this cluster has left behind. Each counts once, however " +
 				"often it is sent"},
 		{Method: "PUT", Path: "/api/v1/cluster/wait", Needs: access.ScopeWrite, Handler: rest.Takes(a.wait),
-			Summary: "Set how long a main waits for its standby before it goes on alone"},
+			Summary: "Set how long a main waits for its standby before it continues alone"},
 		{Method: "PUT", Path: "/api/v1/cluster/nodes/{name}/address", Needs: access.ScopeWrite,
-			Handler: rest.Takes(a.move), Summary: "Set where the other nodes reach a node"},
+			Handler: rest.Takes(a.move), Summary: "Set a node's address for the other nodes"},
 		{Method: "DELETE", Path: "/api/v1/cluster/nodes/{name}", Needs: access.ScopeWrite, Handler: rest.Does(a.remove),
 			Summary: "Remove a node"},
 	}

@@ -23,9 +23,9 @@ type companyAPI struct {
 func (a *companyAPI) routes() []route {
 	return []route{
 		{Method: "GET", Path: "/api/v1/server/company", Needs: access.ScopeRead, Handler: rest.Gives(a.showCompany),
-			Summary: "Show the company's name, which stands on reports"},
+			Summary: "Show the company name that appears on reports"},
 		{Method: "PUT", Path: "/api/v1/server/company", Needs: access.ScopeWrite, Handler: rest.JSON(a.setCompany),
-			Summary: "Set the company's name, which stands on reports; an empty one removes it"},
+			Summary: "Set the company name for reports; an empty name removes it"},
 	}
 }
 

@@ -30,7 +30,7 @@ func (a *deviceLicenseAPI) routes() []route {
 		{Method: "POST", Path: "/api/v1/device-licenses", Needs: access.ScopeWrite, Handler: rest.JSON(a.issue),
 			Status: 201, Summary: "License a machine that can't reach this server; it can't be taken back"},
 		{Method: "POST", Path: "/api/v1/device-license-preview", Needs: access.ScopeWrite, Handler: rest.JSON(a.preview),
-			Summary: "Say what a device license would be"},
+			Summary: "Preview a device license"},
 		{Method: "GET", Path: "/api/v1/device-licenses/{serial}", Needs: access.ScopeWrite, Handler: rest.Gives(a.show),
 			OnLeader: true, Summary: "Show a device license with its text"},
 	}

@@ -17,17 +17,17 @@ type disputeAPI struct{ *shared }
 func (a *disputeAPI) routes() []route {
 	return []route{
 		{Method: "GET", Path: "/api/v1/items/{licenseId}/{itemId}/disputed", Needs: access.ScopeRead,
-			Handler: rest.Gives(a.listDisputed), Summary: "List the reports of an item whose disputes are undecided"},
+			Handler: rest.Gives(a.listDisputed), Summary: "List an item's disputed reports that await a decision"},
 		{Method: "POST", Path: "/api/v1/items/{licenseId}/{itemId}/disputed", Needs: access.ScopeWrite,
 			Handler: rest.JSON(a.settle).Taking(Decision{}),
-			Summary: "Accept or reject what is disputed of an item: accepted, it counts as used, on the days " +
-				"that it was reported for"},
+			Summary: "Accept or reject an item's disputed usage; accepted usage counts on the days for which " +
+				"it was reported"},
 	}
 }
 
 // Decision settles all that is disputed of an item.
 type Decision struct {
-	Accept bool `json:"accept"` // true counts the disputed use; false leaves it out for good
+	Accept bool `json:"accept"` // true counts the disputed use; false rejects it permanently
 }
 
 // givenDecision is a [Decision] as it is read: a missing field is refused, not taken for false.

@@ -143,9 +143,9 @@ type Usage struct {
 	// Seats beyond the quota, a cap or a reserve: they are not renewed [SEAT-1].
 	Surplus uint64 `json:"surplus,omitempty"`
 
-	// When the present period began, if the quota starts again [PER-1].
+	// When the current period began, if the quota starts again [PER-1].
 	PeriodFrom time.Time `json:"periodFrom,omitzero"`
-	PeriodTo   time.Time `json:"periodTo,omitzero"`   // the first moment after the present period
+	PeriodTo   time.Time `json:"periodTo,omitzero"`   // the first moment after the current period
 	AllUses    uint64    `json:"allUses,omitempty"`   // the scans or pages of all periods, if the quota starts again
 	NextPeriod time.Time `json:"nextPeriod,omitzero"` // when the quota starts again; missing in the last period [PER-2]
 }

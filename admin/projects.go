@@ -29,7 +29,7 @@ func (a *projectAPI) routes() []route {
 			Query:   rest.Query{archivedParam, rest.After, listLimit},
 			Summary: "List the projects, or those in the archive"},
 		{Method: "POST", Path: "/api/v1/projects", Needs: access.ScopeWrite, Handler: rest.JSON(a.createProject),
-			Status: 201, Summary: "Make a project"},
+			Status: 201, Summary: "Create a project"},
 		{Method: "GET", Path: "/api/v1/projects/{id}", Needs: access.ScopeRead, Handler: rest.Gives(a.showProject),
 			Summary: "Show a project"},
 		{Method: "PATCH", Path: "/api/v1/projects/{id}", Needs: access.ScopeWrite, Handler: rest.JSON(a.editProject),

@@ -95,12 +95,12 @@ func (a *remoteAPI) routes() []route {
 		{Method: "PUT", Path: path, Needs: access.ScopeWrite, Handler: rest.JSON(a.open), Local: true,
 			Summary: "Open the portal and the API of this node to other computers, under TLS"},
 		{Method: "DELETE", Path: path, Needs: access.ScopeWrite, Handler: rest.Does(a.close), Local: true,
-			Summary: "Close that port again"},
+			Summary: "Close the portal's port for other computers"},
 		{Method: "PUT", Path: path + "/certificate", Needs: access.ScopeWrite, Handler: rest.JSON(a.setCertificate),
 			Local: true, BodyMax: 3 * CertificateMax,
-			Summary: "Check a certificate and its key, and use them at that port"},
+			Summary: "Check a certificate and its key, and use them for the portal's remote port"},
 		{Method: "DELETE", Path: path + "/certificate", Needs: access.ScopeWrite,
-			Handler: rest.Does(a.removeCertificate), Local: true, Summary: "Go back to the server's certificate"},
+			Handler: rest.Does(a.removeCertificate), Local: true, Summary: "Use the server's own certificate again"},
 	}
 }
 

@@ -21,8 +21,8 @@ func (a *reportAPI) routes() []route {
 	return []route{
 		{Method: "GET", Path: "/api/v1/report", Needs: access.ScopeRead, Handler: rest.Plain(a.showReport, Report{}),
 			Query: reportQuery,
-			Summary: "Report what was used in a month, a quarter, a year or the terms of the licenses, and what " +
-				"follows from it; item may be given several times"},
+			Summary: "Report the usage of a month, a quarter, a year or the licenses' terms, with forecasts " +
+				"and advice; item may be repeated"},
 	}
 }
 

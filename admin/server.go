@@ -34,7 +34,7 @@ func (a *serverAPI) routes() []route {
 		{Method: "PUT", Path: "/api/v1/server/addresses", Needs: access.ScopeWrite, Handler: rest.JSON(a.setAddresses),
 			Summary: "Set the addresses in license keys"},
 		{Method: "POST", Path: "/api/v1/server/ticket-keys", Needs: access.ScopeWrite,
-			Handler: rest.JSON(a.rotateTickets), Summary: "Make a new key for devices' sessions"},
+			Handler: rest.JSON(a.rotateTickets), Summary: "Create a new key for devices' sessions"},
 		{Method: "POST", Path: "/api/v1/server/clock", Needs: access.ScopeWrite, Handler: rest.Gives(a.acceptClock),
 			Summary: "Follow the machine's clock again after it jumped"},
 	}
@@ -75,7 +75,7 @@ type Server struct {
 
 // Clock is the time that everything is decided by.
 type Clock struct {
-	Time time.Time `json:"time"` // the server's present time
+	Time time.Time `json:"time"` // the server's current time
 	// How many seconds the machine's clock is ahead (negative: behind), after a jump of more than an hour that the
 	// server does not follow; otherwise 0.
 	OffsetSeconds int64 `json:"offsetSeconds"`
@@ -241,14 +241,14 @@ type healthAPI struct{ *shared }
 func (a *healthAPI) routes() []route {
 	return []route{
 		{Method: "GET", Path: "/healthz", Handler: rest.Plain(monitoring.Alive, plainText),
-			Summary: "Say that the process lives"},
+			Summary: "Check that the process is running"},
 		{Method: "GET", Path: "/readyz", Handler: rest.Plain(a.ready, plainText),
 			Query: rest.Query{rest.Param("follower", "With ok, a node that follows its leader counts as ready.")},
-			Summary: "Say whether devices are served; 503 if not. With follower=ok a node of a cluster that " +
+			Summary: "Check whether devices are served; 503 if not. With follower=ok a node of a cluster that " +
 				"follows its leader is ready too"},
 		{Method: "GET", Path: "/metrics", Needs: access.ScopeMetrics, Handler: rest.Plain(a.metrics(), plainText),
 			Query:   rest.Query{rest.Param("name[]", "Only the metric with this name. It may be repeated.")},
-			Summary: "Metrics for Prometheus"},
+			Summary: "Show the metrics for Prometheus"},
 	}
 }
 

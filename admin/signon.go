@@ -36,12 +36,12 @@ func (a *signOnAPI) routes() []route {
 		{Method: "DELETE", Path: "/api/v1/sign-on", Needs: access.ScopeWrite, Handler: rest.Does(a.remove),
 			Summary: "End the single sign-on"},
 		{Method: "GET", Path: "/api/v1/sign-on/offer", Handler: rest.Gives(a.offer),
-			Summary: "Whether there is a single sign-on"},
+			Summary: "Show whether single sign-on is set up"},
 		{Method: "POST", Path: "/api/v1/sign-on/begin", Handler: rest.Gives(a.begin), ReadOnly: true,
-			Summary: "Say where to send a browser that logs in by single sign-on"},
+			Summary: "Get the provider's login address for single sign-on"},
 		{Method: "POST", Path: "/api/v1/sign-on/finish", Status: 201,
 			Handler: rest.JSON(accounts.WithCookies(a.access.Control, a.finish)),
-			Summary: "Begin a session for a browser that came back from there"},
+			Summary: "Begin a session for a browser that returned from the provider"},
 	}
 }
 

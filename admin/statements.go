@@ -20,12 +20,12 @@ type statementAPI struct{ *shared }
 func (a *statementAPI) routes() []route {
 	return []route{
 		{Method: "GET", Path: "/api/v1/statements", Needs: access.ScopeRead, Handler: rest.Gives(a.list),
-			Summary: "Show which usage statements were made, and what else the next one will say"},
+			Summary: "List the usage statements made so far, and the events for the next statement"},
 		{Method: "POST", Path: "/api/v1/statements", Needs: access.ScopeWrite, Handler: rest.Plain(a.export, plainText),
-			Query: rest.Query{vendorParam}, Summary: "Make a usage statement for the vendor, signed by the server"},
+			Query: rest.Query{vendorParam}, Summary: "Create a usage statement for the vendor, signed by the server"},
 		{Method: "POST", Path: "/api/v1/statement-preview", Needs: access.ScopeWrite, ReadOnly: true,
 			Handler: rest.Plain(a.preview, plainText), Query: rest.Query{vendorParam},
-			Summary: "Show what a usage statement would say now, without a signature"},
+			Summary: "Preview a usage statement, without a signature"},
 	}
 }
 

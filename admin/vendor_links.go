@@ -33,7 +33,7 @@ func (a *activations) routes() []route {
 	const one = "/api/v1/activations/{licenseId}"
 	return []route{
 		{Method: "POST", Path: "/api/v1/activation-preview", Needs: access.ScopeWrite, ReadOnly: true,
-			Handler: rest.JSON(a.previewActivation), Summary: "Ask the vendor what an activation would do",
+			Handler: rest.JSON(a.previewActivation), Summary: "Preview an activation with the vendor",
 			Bulk: outbound.TrustLimit},
 		{Method: "POST", Path: "/api/v1/activations", Needs: access.ScopeWrite, MayCreate: true,
 			Handler: rest.JSON(a.activate), Summary: "Activate a license with its code, and import it",

@@ -23,11 +23,9 @@ type zoneAPI struct {
 func (a *zoneAPI) routes() []route {
 	return []route{
 		{Method: "GET", Path: "/api/v1/server/zone", Needs: access.ScopeRead, Handler: rest.Gives(a.showZone),
-			Summary: "Show the time zone in which the CLI shows days, and the portal times for accounts without " +
-				"their own"},
+			Summary: "Show the server's time zone, which commands and accounts without a zone use"},
 		{Method: "PUT", Path: "/api/v1/server/zone", Needs: access.ScopeWrite, Handler: rest.JSON(a.setZone),
-			Summary: "Set the time zone in which the CLI shows days, and the portal times for accounts without " +
-				"their own"},
+			Summary: "Set the server's time zone, which commands and accounts without a zone use"},
 	}
 }
 

@@ -24,7 +24,7 @@ type Activation struct {
 func (s *Server) activationRoutes() []route {
 	return []route{
 		{Method: "POST", Path: "/api/v1/entitlements/{license}/activation-preview", Needs: access.Support,
-			Handler: changeReading(previewByStaff), Summary: "Say what an activation would do"},
+			Handler: changeReading(previewByStaff), Summary: "Preview an activation"},
 		{Method: "POST", Path: "/api/v1/entitlements/{license}/activation", Needs: access.Issuer,
 			Handler: changeReadingAfter(finder(namedEntitlement).readHostCounts, activateByStaff),
 			Summary: "Activate for servers, or move to others"},

@@ -19,16 +19,16 @@ import (
 func (s *Server) backupRoutes() []route {
 	return []route{
 		{Method: "GET", Path: "/api/v1/backup", Needs: access.Owner, Handler: plain(downloadBackup, database),
-			Summary: "Download a backup of everything; the signing key in it is sealed"},
+			Summary: "Download a full backup; its signing key is sealed"},
 		{Method: "GET", Path: "/api/v1/backups", Needs: access.Auditor, Handler: rest.Gives(s.backups.List),
-			Summary: "Show the schedule of backups, and those in the server's folder"},
+			Summary: "Show the backup schedule, and list the backups in the server's folder"},
 		{Method: "POST", Path: "/api/v1/backups", Needs: access.Owner, Status: 201, Query: rest.Query{rest.NewFolder},
 			Handler: rest.Plain(s.backups.BackUpNow, backups.File{}),
 			Summary: "Write a backup into the server's folder"},
 		{Method: "GET", Path: "/api/v1/backups/{name}", Needs: access.Owner, Handler: plain(downloadKeptBackup, database),
 			Summary: "Download a backup from the server's folder"},
 		{Method: "PUT", Path: "/api/v1/backup-schedule", Needs: access.Owner, Handler: rest.JSON(s.backups.SetSchedule),
-			Summary: "Set how often the server backs itself up, and how many backups it keeps"},
+			Summary: "Set the backup schedule, and how many backups to keep"},
 	}
 }
 

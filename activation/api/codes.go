@@ -23,9 +23,9 @@ func (s *Server) codeRoutes() []route {
 			Handler: rest.Gives(showCode), Summary: "Show the activation code of an entitlement"},
 		{Method: "POST", Path: "/api/v1/entitlements/{license}/code", Needs: access.Support,
 			Handler: changeGiving(replaceCode),
-			Summary: "Replace the activation code: the old one opens nothing any more"},
+			Summary: "Replace the activation code; the old code stops working"},
 		{Method: "POST", Path: "/api/v1/entitlements/{license}/code-mail", Needs: access.Support,
-			Handler: changeGiving(mailCode), Summary: "Mail the activation code to the customer's contacts again"},
+			Handler: changeGiving(mailCode), Summary: "Email the activation code to the customer's contacts again"},
 	}
 }
 

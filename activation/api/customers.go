@@ -28,7 +28,7 @@ func (s *Server) customerListRoutes() []route {
 		{Method: "GET", Path: "/api/v1/customers/{organization}", Needs: access.Auditor, Handler: view(showCustomer),
 			Summary: "Show a customer"},
 		{Method: "PUT", Path: "/api/v1/customers/{organization}", Needs: access.Support,
-			Handler: changeReading(setCustomer), Summary: "Make or change a customer"},
+			Handler: changeReading(setCustomer), Summary: "Create or change a customer"},
 		{Method: "DELETE", Path: "/api/v1/customers/{organization}", Needs: access.Issuer,
 			Handler: changeOnly(removeCustomer), Summary: "Remove a customer who has no entitlements"},
 	}

@@ -88,7 +88,7 @@ type DeviceItem struct {
 	Metered bool   `json:"metered"`         // the item counts uses, not seats
 	Left    uint64 `json:"left"`            // how many seats or uses can still be issued
 	Holds   bool   `json:"holds,omitempty"` // the device that the parameter "code" names has a seat
-	// The last day of that device's license, as YYYY-MM-DD, if it has the present terms and could last longer.
+	// The last day of that device's license, as YYYY-MM-DD, if it has the current terms and could last longer.
 	EarlyLastDay string `json:"earlyLastDay,omitempty"`
 	// The day on which the quota starts again, as YYYY-MM-DD. A device license with a last day from then on takes from
 	// leftNext.
@@ -111,7 +111,7 @@ func deviceLicenseRoutes(resource string, find finder, lists, reads, issues acce
 	path := "/api/v1/" + resource + "/{license}/device-licenses"
 	return []route{
 		{Method: "GET", Path: path, Needs: lists, Handler: view(find.list), Query: deviceLicensesQuery,
-			Summary: "List the device licenses, and what is left for more"},
+			Summary: "List the device licenses, and the remaining quota"},
 		{Method: "POST", Path: path, Needs: issues, Handler: changeReading(find.issue),
 			Summary: "License a machine that has no server; it can't be taken back"},
 		{Method: "GET", Path: path + "/{serial}", Needs: reads, Handler: view(find.show),

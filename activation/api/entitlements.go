@@ -22,16 +22,16 @@ func (s *Server) entitlementRoutes() []route {
 			Query:   entitlementsQuery,
 			Summary: "List or search entitlements, newest first"},
 		{Method: "POST", Path: "/api/v1/entitlements", Needs: access.Issuer, Handler: change(makeEntitlement),
-			Status: 201, Summary: "Make an entitlement, and its customer if need be; an order that was sold before gets that one"},
+			Status: 201, Summary: "Create an entitlement, and its customer if needed; a repeated order returns the existing entitlement"},
 		{Method: "POST", Path: "/api/v1/sale-facts", Needs: access.Issuer, Handler: change(takeFacts),
-			Summary: "State the present facts of a sale: its license is made, or made equal to them. Older facts change nothing"},
+			Summary: "Send the current facts of a sale, which create or update its license; older facts are ignored"},
 		{Method: "GET", Path: "/api/v1/entitlements/{license}", Needs: access.Auditor, Handler: view(showEntitlement),
 			Summary: "Show an entitlement"},
 		{Method: "PATCH", Path: "/api/v1/entitlements/{license}", Needs: access.Issuer,
 			Handler: changeReadingAfter(readPackUses, changeEntitlement),
 			Summary: "Change what an entitlement allows; an activated one gets its next license file"},
 		{Method: "POST", Path: "/api/v1/entitlements/{license}/state", Needs: access.Issuer, Handler: change(setState),
-			Summary: "Hand out, suspend, revoke or end an entitlement, or make it active again"},
+			Summary: "Hand out, suspend, revoke, end or reactivate an entitlement"},
 	}, s.codeRoutes(), undeliveredRoutes())
 }
 

@@ -30,7 +30,7 @@ func erasureRoutes() []route {
 	const path = "/api/v1/customers/{organization}/erasure"
 	return []route{
 		{Method: "POST", Path: path, Needs: access.Owner, Handler: rest.Gives(eraseCustomer),
-			Summary: "Erase a customer's name, addresses, notes and device names for good; the licenses keep working"},
+			Summary: "Permanently erase a customer's name, addresses, notes and device names; the licenses keep working"},
 		{Method: "GET", Path: path, Needs: access.Auditor, Handler: view(showErasure),
 			Summary: "Show whether the erasure of a customer is finished"},
 	}

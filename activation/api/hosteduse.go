@@ -99,7 +99,7 @@ func hostedRoutes(resource string, find finder, supports, issues access.Role) []
 			Query:   rest.Query{rest.Param("search", "Lists only the holders whose name contains this text.")},
 			Summary: "Ask the host of a hosted license for its use and its devices"},
 		{Method: "POST", Path: path + "/free-seat", Needs: supports, Handler: rest.Takes(find.freeSeat),
-			Summary: "Free the seat of a device; a customer does so within the license's FreeCap"},
+			Summary: "Free the seat of a device; for customers, the license's FreeCap limits this"},
 		{Method: "GET", Path: path + "/key", Needs: supports, Handler: rest.Gives(find.showKey),
 			Summary: "Show the license key of a hosted license"},
 		{Method: "POST", Path: path + "/hosting", Needs: issues, Handler: changeReading(find.moveToHost),

@@ -66,15 +66,15 @@ func (s *Server) hostRoutes() []route {
 	const one = "/api/v1/hosts/{name}"
 	return []route{
 		{Method: "GET", Path: "/api/v1/hosts", Needs: access.Auditor, Handler: view(listHosts),
-			Summary: "List the hosts, with the licenses that have not arrived there"},
+			Summary: "List the hosts, with their undelivered licenses"},
 		{Method: "PUT", Path: one, Needs: access.Owner, Handler: rest.JSON(addHost),
-			Summary: "Connect a host, or give it other addresses or another token", Bulk: outbound.TrustLimit},
+			Summary: "Connect a host, or change its addresses or token", Bulk: outbound.TrustLimit},
 		{Method: "PATCH", Path: one, Needs: access.Owner, Handler: change(changeHost),
 			Summary: "Close a host for new sales, or open it"},
 		{Method: "DELETE", Path: one, Needs: access.Owner, Handler: changeAfter(readAllCounts, removeHost),
 			Summary: "Remove a host that serves no license"},
 		{Method: "POST", Path: one + "/check", Needs: access.Support, Handler: rest.Gives(checkHost),
-			Summary: "Compare a host with what was sold now, and deliver what it lacks"},
+			Summary: "Compare a host with the sales now, and deliver missing changes"},
 	}
 }
 

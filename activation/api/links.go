@@ -29,7 +29,7 @@ func linkRoutes() []route {
 		{Method: "GET", Path: "/api/v1/links", Needs: access.Auditor, Handler: view(showLinks),
 			Summary: "Show the links to your shop, billing page, support and privacy notice"},
 		{Method: "PATCH", Path: "/api/v1/links", Needs: access.Owner, Handler: changeReading(setLinks),
-			Summary: "Set the links on the customers' pages and in mails"},
+			Summary: "Set the links on the customers' pages and in emails"},
 	}
 }
 

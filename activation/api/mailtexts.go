@@ -104,11 +104,11 @@ func (s *Server) mailTextRoutes() []route {
 		"By default, a change is for servers and devices, and the answer shows the text for servers.")}
 	return []route{
 		{Method: "GET", Path: "/api/v1/mail-texts", Needs: access.Auditor, Handler: view(listMailTexts), Query: kind,
-			Summary: "List what customers are mailed, and the placeholders"},
+			Summary: "List the email texts for customers, and their placeholders"},
 		{Method: "PUT", Path: "/api/v1/mail-texts/{event}", Needs: access.Owner, Handler: change(setMailText),
-			Query: kind, Summary: "Mail other words at an event; without \"for\", to customers with servers and with devices"},
+			Query: kind, Summary: "Replace the email text for an event; without \"for\", to customers with servers and with devices"},
 		{Method: "DELETE", Path: "/api/v1/mail-texts/{event}", Needs: access.Owner,
-			Handler: changeGiving(resetMailText), Query: kind, Summary: "Mail muster-vendor's own words again"},
+			Handler: changeGiving(resetMailText), Query: kind, Summary: "Restore the default email text"},
 	}
 }
 

@@ -37,11 +37,11 @@ func (s *Server) messageRoutes() []route {
 			Query:   pageQuery,
 			Summary: "List the messages to customers, staff and webhooks, newest first"},
 		{Method: "POST", Path: "/api/v1/messages/test", Needs: access.Owner, Handler: changeOnly(testMessage),
-			Summary: "Send a test to every webhook, and to the staff's mail address"},
+			Summary: "Send a test to every webhook, and to the staff's email address"},
 		{Method: "GET", Path: "/api/v1/webhooks", Needs: access.Auditor, Handler: view(listWebhooks),
 			Summary: "List the webhooks"},
 		{Method: "PUT", Path: "/api/v1/webhooks/{name}", Needs: access.Owner, Handler: change(setWebhook),
-			Summary: "Make or change a webhook", Bulk: outbound.TrustLimit},
+			Summary: "Create or change a webhook", Bulk: outbound.TrustLimit},
 		{Method: "DELETE", Path: "/api/v1/webhooks/{name}", Needs: access.Owner, Handler: changeOnly(removeWebhook),
 			Summary: "Remove a webhook"},
 		{Method: "GET", Path: "/api/v1/mail", Needs: access.Auditor, Handler: view(showMail),
@@ -49,7 +49,7 @@ func (s *Server) messageRoutes() []route {
 		{Method: "PUT", Path: "/api/v1/mail", Needs: access.Owner, Handler: change(setMail),
 			Summary: "Set the mail server; \"to\" has the addresses of the staff", Bulk: outbound.TrustLimit},
 		{Method: "DELETE", Path: "/api/v1/mail", Needs: access.Owner, Handler: changeOnly(removeMail),
-			Summary: "Mail nothing any more"},
+			Summary: "Remove the mail server, and stop sending emails"},
 	}
 }
 

@@ -18,14 +18,14 @@ const metricsPath = "/metrics"
 
 func aliveRoute() route {
 	return route{Method: "GET", Path: "/healthz", Handler: rest.Plain(monitoring.Alive, plainText),
-		Summary: "Say that the process is alive"}
+		Summary: "Check that the process is running"}
 }
 
 func monitoringRoutes() []route {
 	return []route{
 		aliveRoute(),
 		{Method: "GET", Path: "/readyz", Handler: plain(sayReady, plainText),
-			Summary: "Say whether licenses can be signed; if not, the status is 503"},
+			Summary: "Check whether licenses can be signed; if not, the status is 503"},
 		{Method: "GET", Path: metricsPath, Needs: access.Auditor, Handler: plain(sendMetrics, plainText),
 			Summary: "Show the metrics for Prometheus; this machine needs no token"},
 	}
@@ -91,9 +91,9 @@ var (
 	descLate      = prometheus.NewDesc("muster_vendor_changes_late",
 		"Licenses with a sale or change that has waited for its host for more than 10 seconds.", nil, nil)
 	descUndelivered = prometheus.NewDesc("muster_vendor_messages_undelivered",
-		"Mails and webhooks that were given up in the last 7 days.", nil, nil)
+		"Emails and webhooks that finally failed in the last 7 days.", nil, nil)
 	descMailRefused = prometheus.NewDesc("muster_vendor_mail_refused",
-		"1 while all mails wait because the mail server has refused the login, else 0.", nil, nil)
+		"1 while all emails wait because the mail server has refused the login, else 0.", nil, nil)
 )
 
 // summaryCollector shows the [Summary] to Prometheus.

@@ -17,9 +17,9 @@ func (s *Server) productRoutes() []route {
 		{Method: "GET", Path: "/api/v1/products", Needs: access.Auditor, Handler: view(listProducts),
 			Summary: "List the products"},
 		{Method: "PUT", Path: "/api/v1/products/{code}", Needs: access.Issuer, Handler: change(setProduct),
-			Summary: "Make or change a product"},
+			Summary: "Create or change a product"},
 		{Method: "DELETE", Path: "/api/v1/products/{code}", Needs: access.Issuer, Handler: changeOnly(removeProduct),
-			Summary: "Remove a product; licenses of it go on"},
+			Summary: "Remove a product; its licenses keep working"},
 	}
 }
 
@@ -66,7 +66,7 @@ func (s *Server) templateRoutes() []route {
 		{Method: "GET", Path: "/api/v1/templates", Needs: access.Auditor, Handler: view(listTemplates),
 			Summary: "List the templates"},
 		{Method: "PUT", Path: "/api/v1/templates/{name}", Needs: access.Issuer, Handler: change(setTemplate),
-			Summary: "Make or change a template"},
+			Summary: "Create or change a template"},
 		{Method: "DELETE", Path: "/api/v1/templates/{name}", Needs: access.Issuer, Handler: changeOnly(removeTemplate),
 			Summary: "Remove a template, and keep its entitlements"},
 	}

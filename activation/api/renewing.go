@@ -67,7 +67,7 @@ const renewalsMax = 1000
 func (s *Server) renewalRoutes() []route {
 	return []route{
 		{Method: "POST", Path: "/api/v1/renewals", Needs: access.Issuer, Handler: change(renew),
-			Summary: "Renew many entitlements at once, or say which that would be"},
+			Summary: "Renew many entitlements at once, or preview that renewal"},
 	}
 }
 

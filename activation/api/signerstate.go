@@ -34,7 +34,7 @@ func (s *Server) signerRoutes() []route {
 		{Method: "POST", Path: "/api/v1/signer/unlock", Needs: access.Owner, Handler: rest.JSON(unlockSigner),
 			Summary: "Unlock the signing key"},
 		{Method: "PUT", Path: "/api/v1/signer/limit", Needs: access.Owner, Handler: change(limitSigner),
-			Summary: "Set how many signatures an hour are usual, and resume a signer that stopped"},
+			Summary: "Set the limit of signatures per hour, and resume a stopped signer"},
 		{Method: "GET", Path: "/api/v1/signatures", Needs: access.Auditor, Handler: showLog(store.Signatures),
 			Query: pageQuery, Summary: "Show every signature, newest first"},
 		{Method: "GET", Path: "/api/v1/signatures/export", Needs: access.Auditor,

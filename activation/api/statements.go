@@ -54,7 +54,7 @@ func (s *Server) statementRoutes() []route {
 	return []route{
 		{Method: "GET", Path: "/api/v1/entitlements/{license}/statements", Needs: access.Auditor,
 			Handler: view(listStatements),
-			Summary: "Show what the servers of an entitlement have used, by their newest usage statements"},
+			Summary: "Show an entitlement's usage, from the newest usage statements of its servers"},
 		{Method: "POST", Path: "/api/v1/entitlements/{license}/statements", Needs: access.Support,
 			Handler: withStatement(takeStatement), BodyMax: StatementMax,
 			Summary: "Check a usage statement against the last one, and keep it"},

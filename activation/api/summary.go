@@ -44,10 +44,10 @@ type Count struct {
 func (s *Server) summaryRoutes() []route {
 	return []route{
 		{Method: "GET", Path: "/api/v1/summary", Needs: access.Auditor, Handler: view(showSummary),
-			Summary: "Show how things stand"},
+			Summary: "Show the server's status"},
 		{Method: "GET", Path: "/api/v1/sales", Needs: access.Auditor, Handler: view(showSales),
 			Query:   rest.Query{rest.Param("days", "How many days up to today, 1 to 1,000; default: 30.")},
-			Summary: "Count the sales and activations of each of the last days"},
+			Summary: "Count the recent sales and activations per day"},
 	}
 }
 

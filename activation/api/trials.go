@@ -52,9 +52,9 @@ func trialRoutes() []route {
 		{Method: "GET", Path: "/api/v1/trials", Handler: view(listTrialOffers),
 			Summary: "List the trials that visitors can start"},
 		{Method: "POST", Path: "/api/v1/trial-requests", Handler: rest.Takes(requestTrial),
-			Summary: "Mail a link that starts a trial"},
+			Summary: "Email a link that starts a trial"},
 		{Method: "POST", Path: "/api/v1/trials", Handler: rest.JSON(startTrial),
-			Summary: "Start a trial with the ticket from that link; an address gets one for each product"},
+			Summary: "Start a trial with the ticket from the emailed link; an address gets one trial per product"},
 	}
 }
 

@@ -22,11 +22,11 @@ func undeliveredRoutes() []route {
 	const path = "/api/v1/undelivered-orders"
 	return []route{
 		{Method: "GET", Path: path, Needs: access.Auditor, Handler: view(listUndelivered), Query: pageQuery,
-			Summary: "List the paid orders whose buyers have not got their license, renewal or code"},
+			Summary: "List the paid orders whose license, renewal or code was not delivered"},
 		{Method: "POST", Path: path, Needs: access.Issuer, Handler: change(noteShopFailure),
 			Summary: "Report an order that your shop can't deliver, or that this failure is over"},
 		{Method: "DELETE", Path: path + "/{id}", Needs: access.Issuer, Handler: changeOnly(dismissOrder),
-			Summary: "Dismiss an undelivered order: it is no problem any more, and is not tried again"},
+			Summary: "Dismiss an undelivered order; it no longer counts as a problem, and is not retried"},
 	}
 }
 

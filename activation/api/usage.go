@@ -73,7 +73,7 @@ func (s *Server) usageRoutes() []route {
 	return []route{
 		{Method: "GET", Path: "/api/v1/usage", Needs: access.Auditor, Handler: plain(listUsage, UsageList{}),
 			Query:   usageQuery,
-			Summary: "Show who outgrows a license and who hardly uses it, by usage statements"},
+			Summary: "List the licenses that are too small or hardly used, according to usage statements"},
 	}
 }
 

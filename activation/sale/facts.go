@@ -20,7 +20,7 @@ type Facts struct {
 	Line string `json:"line,omitempty"`
 	// The buyer; always send it, since any call may arrive first. If its addresses change, the license's mails follow.
 	Customer Customer `json:"customer,omitzero"`
-	Template string   `json:"template"`           // the name of the present article
+	Template string   `json:"template"`           // the name of the current article
 	Articles int      `json:"articles,omitempty"` // how many of the article; default: 1
 	// The last paid day, as YYYY-MM-DD, or a moment in it (RFC 3339). For a perpetual article, it is the last day of
 	// updates. A recurring article and a cancellation need it.

@@ -10,7 +10,7 @@ var (
 	descLimitUsed = prometheus.NewDesc("muster_limit_used",
 		"Entries of a table that are in use, without those that can be reused.", []string{"limit"}, nil)
 	descLimitMax = prometheus.NewDesc("muster_limit_max",
-		"Entries that a table may have; \"muster help limits\" says what happens there.", []string{"limit"}, nil)
+		"Maximum entries of a table; \"muster help limits\" says what happens at the limit.", []string{"limit"}, nil)
 	descHistory = prometheus.NewDesc("muster_history_complete_seconds",
 		"How far back statistics (slots, hours, days) and records (reports, authorizations, denials) have no gap.",
 		[]string{"history"}, nil)

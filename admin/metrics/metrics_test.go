@@ -109,17 +109,17 @@ func source() Source {
 
 // Each set of labels has one series, and a removed object has none.
 func TestLedgerCollector(t *testing.T) { // [STAT-3]
-	want := `# HELP muster_alert_deliveries_pending Deliveries of alert messages that are still to be made.
+	want := `# HELP muster_alert_deliveries_pending Pending deliveries of alert messages.
 # TYPE muster_alert_deliveries_pending gauge
 muster_alert_deliveries_pending 1
-# HELP muster_alert_deliveries_total Tries to deliver alert messages since the process started, by channel and outcome (delivered, failed).
+# HELP muster_alert_deliveries_total Attempts to deliver alert messages since the process started, by channel and outcome (delivered, failed).
 # TYPE muster_alert_deliveries_total counter
 muster_alert_deliveries_total{channel="mail",outcome="delivered"} 2
 muster_alert_deliveries_total{channel="mail",outcome="failed"} 3
-# HELP muster_alert_met Always 1: a threshold of usage alerts that is met, by rule, subject (item or project) and threshold (percent; of expiry days).
+# HELP muster_alert_met Always 1: a threshold of usage alerts that is met, by rule, subject (item or project) and threshold (percent; days for expiry).
 # TYPE muster_alert_met gauge
 muster_alert_met{rule="uses",subject="1001/scan",threshold="60"} 1
-# HELP muster_alerts_evaluated_timestamp_seconds When usage alerts were evaluated last; 0: not since the start.
+# HELP muster_alerts_evaluated_timestamp_seconds When usage alerts were last evaluated; 0: not since the start.
 # TYPE muster_alerts_evaluated_timestamp_seconds gauge
 muster_alerts_evaluated_timestamp_seconds 1234
 # HELP muster_decisions_total Check-ins and reports decided since the process started, by project (empty: none) and code (0: granted or accepted).
@@ -127,11 +127,11 @@ muster_alerts_evaluated_timestamp_seconds 1234
 muster_decisions_total{code="0",project="2001-1001"} 5
 muster_decisions_total{code="101",project=""} 3
 muster_decisions_total{code="120",project="2001-1001"} 0
-# HELP muster_item_uses Scans or pages counted in the item's life; if its quota starts again, in the present period.
+# HELP muster_item_uses Scans or pages counted in the item's life; if its quota starts again, in the current period.
 # TYPE muster_item_uses gauge
 muster_item_uses{item="1001/concurrent-device"} 62
 muster_item_uses{item="1001/scan"} 62
-# HELP muster_item_overuse_budget_slots The overuse budget; of items that count by slot.
+# HELP muster_item_overuse_budget_slots The overuse budget; only for items that count by slot.
 # TYPE muster_item_overuse_budget_slots gauge
 muster_item_overuse_budget_slots{item="1001/concurrent-device"} 100000
 `

@@ -36,41 +36,41 @@ var (
 
 	descItem = prometheus.NewDesc("muster_item_info", "Always 1: the item's product and charge way.", []string{"item", "product", "charge_way"}, nil)
 
-	descUses        = itemDesc("muster_item_uses", "Scans or pages counted in the item's life; if its quota starts again, in the present period.")
+	descUses        = itemDesc("muster_item_uses", "Scans or pages counted in the item's life; if its quota starts again, in the current period.")
 	descUsed        = itemDesc("muster_item_used", "Scans or pages that are charged: uses + not reported - rejected.")
 	descQuota       = itemDesc("muster_item_quota", "Quota of the item, in the unit of its charge way.")
-	descLimit       = itemDesc("muster_item_limit", "Quota with tolerance; from there on devices get error 120.")
-	descSeats       = itemDesc("muster_item_seats", "Devices that hold a seat; of scan and page items, a grant that still lasts.")
-	descSpent       = itemDesc("muster_item_overuse_slots", "Device-slots or instance-slots drawn from the overuse budget; of items that count by slot.")
-	descDisputed    = itemDesc("muster_item_disputed", "Scans or pages above the ceiling of a device, until the operator decides; of scan and page items.")
-	descSetAside    = itemDesc("muster_item_set_aside", "Scans or pages that devices may have used and not reported yet; of items that name a Credit.")
-	descNotReported = itemDesc("muster_item_not_reported", "Scans or pages that were set aside when grants ended; they count as used; of items that name a Credit.")
+	descLimit       = itemDesc("muster_item_limit", "Quota plus tolerance. At this value, devices get error 120.")
+	descSeats       = itemDesc("muster_item_seats", "Devices that hold a seat; for scan and page items, devices with a valid grant.")
+	descSpent       = itemDesc("muster_item_overuse_slots", "Device-slots or instance-slots drawn from the overuse budget; only for items that count by slot.")
+	descDisputed    = itemDesc("muster_item_disputed", "Scans or pages above the ceiling of a device, until the operator decides; only for scan and page items.")
+	descSetAside    = itemDesc("muster_item_set_aside", "Scans or pages that devices may have used and not reported yet; only for items with a Credit.")
+	descNotReported = itemDesc("muster_item_not_reported", "Scans or pages that were set aside when grants ended; they count as used; only for items with a Credit.")
 	descPeriodEnd   = itemDesc("muster_item_period_end_timestamp_seconds",
-		"When the quota starts again; of items that have a next period.")
-	descSurplus   = itemDesc("muster_item_surplus_seats", "Seats beyond the quota, a cap or a reserve; of items that have some.")
-	descSuspended = itemDesc("muster_item_suspended", "Always 1; of items that answer error 113 whatever their quota.")
-	descWaiting   = itemDesc("muster_item_waiting", "Devices in the queue for a seat; of items that devices have waited for.")
+		"When the quota starts again; only for items that have a next period.")
+	descSurplus   = itemDesc("muster_item_surplus_seats", "Seats beyond the quota, a cap or a reserve; only for items with such seats.")
+	descSuspended = itemDesc("muster_item_suspended", "Always 1; only for suspended items, which answer error 113.")
+	descWaiting   = itemDesc("muster_item_waiting", "Devices in the queue for a seat; only for items that devices have waited for.")
 	descWaits     = itemDesc("muster_item_waits_total", "How often a device began to wait for a seat.")
 	descGivenUp   = itemDesc("muster_item_waits_given_up_total", "How often a device stopped waiting without a seat.")
-	descWaited    = itemDesc("muster_item_wait_seconds_total", "How long the devices have waited that left the queue.")
-	descBudget    = itemDesc("muster_item_overuse_budget_slots", "The overuse budget; of items that count by slot.")
+	descWaited    = itemDesc("muster_item_wait_seconds_total", "Total waiting time of the devices that have left the queue.")
+	descBudget    = itemDesc("muster_item_overuse_budget_slots", "The overuse budget; only for items that count by slot.")
 	descExpiry    = itemDesc("muster_item_expiry_timestamp_seconds", "When the item expires, before its grace.")
 	descEnd       = itemDesc("muster_item_end_timestamp_seconds", "When the item's grace ends: from then on devices get error 111.")
 
-	descRenewed = itemDesc("muster_item_renewed", "Always 1; of items that another item replaces in full at their end.")
+	descRenewed = itemDesc("muster_item_renewed", "Always 1; only for items that another item fully replaces at their end.")
 	descSupply  = itemDesc("muster_item_supply_used_ratio",
-		"The used share of all quotas, or overuse budgets, that serve the item's requests; of items that others add to.")
+		"The used share of all quotas, or overuse budgets, that serve the item's requests; only for items that share requests with other items.")
 
 	descProjectUses  = projectDesc("muster_project_item_uses", "Scans or pages of the item that came through the project.")
 	descProjectSeats = projectDesc("muster_project_item_seats", "Seats of the item that devices hold through the project.")
 
 	descMet = prometheus.NewDesc("muster_alert_met",
-		"Always 1: a threshold of usage alerts that is met, by rule, subject (item or project) and threshold (percent; of expiry days).",
+		"Always 1: a threshold of usage alerts that is met, by rule, subject (item or project) and threshold (percent; days for expiry).",
 		[]string{"rule", "subject", "threshold"}, nil)
-	descEvaluated  = prometheus.NewDesc("muster_alerts_evaluated_timestamp_seconds", "When usage alerts were evaluated last; 0: not since the start.", nil, nil)
+	descEvaluated  = prometheus.NewDesc("muster_alerts_evaluated_timestamp_seconds", "When usage alerts were last evaluated; 0: not since the start.", nil, nil)
 	descDeliveries = prometheus.NewDesc("muster_alert_deliveries_total",
-		"Tries to deliver alert messages since the process started, by channel and outcome (delivered, failed).", []string{"channel", "outcome"}, nil)
-	descUndelivered = prometheus.NewDesc("muster_alert_deliveries_pending", "Deliveries of alert messages that are still to be made.", nil, nil)
+		"Attempts to deliver alert messages since the process started, by channel and outcome (delivered, failed).", []string{"channel", "outcome"}, nil)
+	descUndelivered = prometheus.NewDesc("muster_alert_deliveries_pending", "Pending deliveries of alert messages.", nil, nil)
 )
 
 func itemDesc(name, help string) *prometheus.Desc {

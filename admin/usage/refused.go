@@ -24,7 +24,7 @@ type RefusedDevices struct {
 // RefusedDevice is a device that was refused, and not authorized since through the same project.
 type RefusedDevice struct {
 	Record           // the newest refusal
-	Since  time.Time `json:"since"` // when the present series of refusals with this code began
+	Since  time.Time `json:"since"` // when the current series of refusals with this code began
 	Times  int       `json:"times"` // how many refusals that series has
 	// QueuePosition is where it waits for a seat of the item now, from 1 [WAIT-1].
 	QueuePosition int `json:"queuePosition,omitempty"`

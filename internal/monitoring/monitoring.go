@@ -27,7 +27,7 @@ func Alive(w http.ResponseWriter, _ *http.Request) error {
 func NewRegistry(version string) *prometheus.Registry {
 	r := prometheus.NewRegistry()
 	info := prometheus.NewGauge(prometheus.GaugeOpts{
-		Name: "muster_build_info", Help: "The version that runs, always 1.",
+		Name: "muster_build_info", Help: "Always 1: the running version.",
 		ConstLabels: prometheus.Labels{"version": version},
 	})
 	info.Set(1)

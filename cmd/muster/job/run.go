@@ -49,7 +49,7 @@ application has borrowed on this machine, if the flags ask for the same version 
 Under all other licenses, a machine's jobs are one device, which keeps its seat. With --user, that seat is the person's.
 
 Signals go to the program, and on Linux SIGTERM also goes to its children. If the program ends after a signal, its
-children get SIGTERM, and SIGKILL 10 seconds later; the job holds the seat until then. After an ordinary end they go on
+children get SIGTERM, and SIGKILL 10 seconds later; the job holds the seat until then. After an ordinary end they continue
 without a seat. On macOS, start a script's last command with exec.
 A signal to the whole job arrives once. It can arrive twice without /bin/sh, or in a process that has left the process
 group. In a terminal's foreground, SIGINT and SIGQUIT reach the program only from the keyboard.
@@ -61,8 +61,8 @@ With --keep-running it is neither paused nor ended, and queues for a seat again.
 
 A project that allows only some processes has to list the program's name, or "muster".
 
-If "muster run" is killed, Linux kills the program but not its children, and Windows ends them all. On macOS they go
-on. Once all have ended, the next job on this machine takes over the seat. Otherwise the seat ends with its grant.
+If "muster run" is killed, Linux kills the program but not its children, and Windows ends them all. On macOS they
+continue. Once all have ended, the next job on this machine takes over the seat. Otherwise the seat ends with its grant.
 
 Own exit codes:
   123  the license was lost, and the program was ended
@@ -79,7 +79,7 @@ Own exit codes:
 	f.SetInterspersed(false) // flags after the program are its own
 	f.DurationVar(&r.wait, "wait", 0,
 		"how long to wait for a seat and for the server; 0s means not at all (default: only for a seat, without limit)")
-	f.BoolVar(&r.keepRunning, "keep-running", false, "let the program go on if the license is lost")
+	f.BoolVar(&r.keepRunning, "keep-running", false, "let the program continue if the license is lost")
 	return cmd
 }
 

@@ -299,7 +299,7 @@ func (a *connection) clusterWaitCommand() *cobra.Command {
 }
 
 func (a *connection) clusterRemoveCommand() *cobra.Command {
-	return a.command("remove NODE", "Remove a node for good", cobra.ExactArgs(1), func(s *session, args []string) error {
+	return a.command("remove NODE", "Remove a node permanently", cobra.ExactArgs(1), func(s *session, args []string) error {
 		return s.remove(remote.Path("cluster", "nodes", args[0]), "node %s is no member any more, and ends by itself; remove its data directory", args[0])
 	})
 }

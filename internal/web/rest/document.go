@@ -34,7 +34,7 @@ type About[Role ~string] struct {
 func Description[Role ~string](about About[Role]) Route[Role] {
 	document := func(*http.Request) (Object, error) { return about.Document() }
 	return Route[Role]{Method: "GET", Path: "/api/v1/openapi.json", Handler: Gives(document).Giving(Body(anyObject)),
-		Summary: "This description, in OpenAPI 3.1"}
+		Summary: "Show this description, in OpenAPI 3.1"}
 }
 
 // Document describes the API in OpenAPI 3.1.
