@@ -3,9 +3,12 @@ package license
 import (
 	"bytes"
 	"encoding/hex"
+	"slices"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"muster/internal/unsigned"
 )
 
 func encodeCertificate(t testing.TB, c Certificate) []byte {
@@ -220,4 +223,36 @@ func TestServerIdentityFaults(t *testing.T) {
 			t.Errorf("%v, want a syntax error", err)
 		}
 	}
+}
+
+// [TOOL-1]
+func TestAnyVendorAcceptsACertificateOfAnUnknownKey(t *testing.T) {
+	f := exampleFile(t)
+	mustSign(t, f)
+	_, item, err := f.Certificate(0).Verify(AnyVendor(unsigned.Accepted{}))
+	if err != nil || item.ID != "scan-2026" {
+		t.Errorf("got item %q, %v; want scan-2026", item.ID, err)
+	}
+}
+
+func TestLicenseWithoutExtendedTermsHasNoExtendedCertificates(t *testing.T) {
+	if got := exampleFile(t).ExtendedCertificates(); got != nil {
+		t.Errorf("got %d certificates, want none", len(got))
+	}
+}
+
+func TestCertificateWithAnImpossiblePathIsRefused(t *testing.T) {
+	f := exampleFile(t)
+	mustSign(t, f)
+	c := f.Certificate(0)
+	c.ItemPath = nil
+	data := encodeCertificate(t, c)
+	count := len(data) - len(c.Signature) - 1
+	path := append([]byte{33}, make([]byte, 33*len(Hash{}))...)
+	_, err := ParseCertificate(slices.Replace(data, count, count+1, path...))
+	wantError(t, "a path of 33 hashes", err, "at most 32 are possible")
+}
+
+func TestServerIdentityNeedsASigningKey(t *testing.T) {
+	wantPanic(t, "without a signing key", func() { ServerIdentity{Mode: BindKey}.UUID() })
 }

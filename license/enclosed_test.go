@@ -89,3 +89,12 @@ func TestExtends(t *testing.T) {
 		}
 	}
 }
+
+func TestFileWithoutAWholeKeyAsksForTheKeyFile(t *testing.T) {
+	f := exampleFile(t)
+	_, nameless, _ := strings.Cut(enclosed(acmeKey().Public()), "\n")
+	for name, comments := range map[string]string{"no key": "", "a key without its vendor": nameless} {
+		_, err := EnclosedKey([]byte(signAsWritten(t, f, string(f.unsignedText())+comments)))
+		wantError(t, name, err, "does not contain that key; ask the vendor for its public key file")
+	}
+}

@@ -3,9 +3,12 @@ package license
 import (
 	"bytes"
 	"flag"
+	"fmt"
 	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -71,6 +74,62 @@ func mustSign(t testing.TB, f *File) []byte {
 		t.Fatal(err)
 	}
 	return text
+}
+
+// signAsWritten signs a text that Sign would not write.
+func signAsWritten(t testing.TB, f *File, text string) string {
+	t.Helper()
+	signed, err := f.signText(acmeKey(), []byte(text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(signed)
+}
+
+// parseTerms reads an item of 2026 with a quota of 5. Further terms, such as "Grace: 1d", replace those of their name.
+func parseTerms(way string, terms ...string) (Item, error) {
+	fields := []Field{
+		{Name: "ItemId", Value: "a"}, {Name: "Product", Value: "p"}, {Name: "ChargeWay", Value: way},
+		{Name: "Quota", Value: "5"}, {Name: "Start", Value: "2026-01-01"}, {Name: "Expiry", Value: "2026-12-31"},
+	}
+	for _, term := range terms {
+		name, value, _ := strings.Cut(term, ": ")
+		fields = slices.DeleteFunc(fields, func(f Field) bool { return f.Name == name })
+		fields = append(fields, Field{Name: name, Value: value})
+	}
+	return ParseItem(fields)
+}
+
+// itemWith is parseTerms for terms without a fault. It takes them in one text, such as "server; Grace: 1d".
+func itemWith(t testing.TB, wayAndTerms string) Item {
+	t.Helper()
+	parts := strings.Split(wayAndTerms, "; ")
+	it, err := parseTerms(parts[0], parts[1:]...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return it
+}
+
+// wantError expects an error with a text in it, or for "" no error.
+func wantError(t testing.TB, what string, err error, text string) {
+	t.Helper()
+	switch {
+	case text == "" && err != nil:
+		t.Errorf("%s: got %v, want no error", what, err)
+	case text != "" && (err == nil || !strings.Contains(err.Error(), text)):
+		t.Errorf("%s: got %v, want an error with %q", what, err, text)
+	}
+}
+
+func wantPanic(t *testing.T, text string, call func()) {
+	t.Helper()
+	defer func() {
+		if got := fmt.Sprint(recover()); !strings.Contains(got, text) {
+			t.Errorf("got the panic %q, want one with %q", got, text)
+		}
+	}()
+	call()
 }
 
 func golden(t *testing.T, name string, got []byte) {

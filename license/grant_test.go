@@ -55,10 +55,17 @@ func newGrantWorld(t testing.TB) *grantWorld {
 // seal makes leaves and batch of the grants.
 func (w *grantWorld) seal() {
 	w.leaves = nil
-	w.tree.Reset()
 	for i := range w.grants {
 		w.leaves = append(w.leaves, w.grants[i].AppendBinary(nil))
-		w.tree.Add(LeafHash(w.leaves[i]))
+	}
+	w.sealLeaves()
+}
+
+// sealLeaves makes the batch of the leaves.
+func (w *grantWorld) sealLeaves() {
+	w.tree.Reset()
+	for _, leaf := range w.leaves {
+		w.tree.Add(LeafHash(leaf))
 	}
 	w.batch = Batch{Server: w.proof.Server.UUID(), Index: 42, Previous: Hash{1, 2, 3}, Size: uint32(len(w.leaves)), Root: w.tree.Root()}
 }
@@ -324,4 +331,50 @@ func TestStatementLayout(t *testing.T) {
 	if !bytes.Equal(got, want) {
 		t.Errorf("%x, want %x", got, want)
 	}
+}
+
+func TestGrantAllowsItsOwnModules(t *testing.T) {
+	some := []GrantModule{{1, "1D"}, {2, "QR"}}
+	for _, c := range []struct {
+		rule    string
+		modules []GrantModule
+		asked   string
+		ordinal uint16
+		allowed bool
+	}{
+		{"a granted module has its ordinal", some, "QR", 2, true},
+		{"another module is refused", some, "PDF417", 0, false},
+		{"a use needs no module", some, "", 0, true},
+		{"a grant without modules allows all", nil, "PDF417", 0, true},
+	} {
+		g := Grant{Modules: c.modules}
+		if ordinal, allowed := g.ModuleOrdinal(c.asked); ordinal != c.ordinal || allowed != c.allowed {
+			t.Errorf("%s: got %d, %t; want %d, %t", c.rule, ordinal, allowed, c.ordinal, c.allowed)
+		}
+	}
+}
+
+func TestGrantIsNeverWrittenWithAWrongLength(t *testing.T) {
+	g := Grant{Project: strings.Repeat("p", 256)}
+	wantPanic(t, "256 does not fit one byte", func() { g.AppendBinary(nil) })
+}
+
+// [LEDG-4]
+func TestReceiptIsWhatItsServerSigned(t *testing.T) {
+	w := newGrantWorld(t)
+	_, err := OpenReceipt(w.signed(0), &w.proof.Server)
+	wantError(t, "a grant", err, "this is no receipt")
+
+	want := &Receipt{grantClient, 3, 9, "100200300-1", "ACME-2026-001", "scan-2026", newYear2026, 250}
+	w.leaves[0] = want.AppendBinary(nil)
+	w.sealLeaves()
+	got, err := OpenReceipt(w.signed(0), &w.proof.Server)
+	if diff := cmp.Diff(want, got); err != nil || diff != "" {
+		t.Errorf("%v (-signed +opened):\n%s", err, diff)
+	}
+
+	other := w.proof.Server
+	other.HandshakeKey[0]++
+	_, err = OpenReceipt(w.signed(0), &other)
+	wantError(t, "a receipt of another server", err, "signature is wrong")
 }

@@ -146,6 +146,8 @@ func TestItemFaults(t *testing.T) {
 		{"Start", Scan, func(it *Item) { it.Start = -1 }},
 		{"Expiry", Scan, func(it *Item) { it.Expiry = it.Start }},
 		{"Expiry", Scan, func(it *Item) { it.Expiry = timeMax + 1 }},
+		{"UpdatesUntil", Scan, func(it *Item) { it.UpdatesUntil = newYear2027 + 1 }},
+		{"UpdatesUntil", Scan, func(it *Item) { it.UpdatesUntil = -day }},
 		{"Grace", Scan, func(it *Item) { it.Grace = -1 }},
 		{"OfflineFor", Scan, func(it *Item) { it.OfflineFor = durationMax + 1 }},
 		{"FromFirstUse", Scan, func(it *Item) { it.FromFirstUse = true }}, // [DEV-1]
@@ -295,6 +297,56 @@ func TestNamesAsText(t *testing.T) {
 	for _, bad := range []string{"", "none", "Key"} {
 		if b, err := ParseBinding(bad); err == nil {
 			t.Errorf("%q is taken for %s", bad, b)
+		}
+	}
+}
+
+// [GRANT-1] [DEV-6]
+func TestLengthOfGrants(t *testing.T) {
+	for _, c := range []struct {
+		rule, item     string
+		grant, offline int64
+	}{
+		{"a scan grant lasts a week", "scan", 7 * day, 7 * day},
+		{"OfflineFor replaces that week", "scan; OfflineFor: 60d", 60 * day, 60 * day},
+		{"a device's grant lasts as long as its seat", "device-monthly", 30 * day, 0},
+		{"OfflineFor shortens it", "device-monthly; OfflineFor: 3d", 3 * day, 3 * day},
+		{"OfflineFor never extends it beyond the seat", "device-monthly; OfflineFor: 31d", 30 * day, 31 * day},
+		{"a server's grant lasts as long as its lease", "server; ActiveTime: 10m; OfflineFor: 3d", 600, 600},
+		{"a floating grant lasts an hour", "concurrent-device; OfflineFor: 3d", 3600, 3600},
+		{"without an overuse budget it lasts two slots", "concurrent-device; OveruseBudget: 0", 360, 360},
+	} {
+		it := itemWith(t, c.item)
+		if it.GrantSeconds() != c.grant || it.OfflineLimit() != c.offline {
+			t.Errorf("%s: got a grant of %d s and an offline limit of %d s, want %d and %d",
+				c.rule, it.GrantSeconds(), it.OfflineLimit(), c.grant, c.offline)
+		}
+	}
+}
+
+// [USER-1]
+func TestSeatsSoldByTheMachineGiveAUserOneMachine(t *testing.T) {
+	for item, want := range map[string]int{
+		"device-yearly":                 0,
+		"concurrent-device":             0,
+		"device-yearly; Machine: bound": 1,
+		"server":                        1,
+		"concurrent-instance":           1,
+
+		"device-yearly; Machine: bound; MachinesPerUser: 3": 3,
+	} {
+		if got := itemWith(t, item).UserMachines(); got != want {
+			t.Errorf("%s: got %d machines, want %d", item, got, want)
+		}
+	}
+}
+
+// [BORROW-1]
+func TestBorrowedSeatLastsToTheEndOfItsLastDay(t *testing.T) {
+	it := itemWith(t, "server; Borrow: 14d")
+	for _, at := range []string{"2026-03-01T00:00:00Z", "2026-03-01T23:59:59Z"} {
+		if got, want := FormatTime(it.BorrowEnd(dayOf(t, at))), "2026-03-16T00:00:00Z"; got != want {
+			t.Errorf("borrowed at %s: it ends at %s, want %s", at, got, want)
 		}
 	}
 }

@@ -146,6 +146,7 @@ func TestLicenseKeyCheck(t *testing.T) {
 		"no port":                         func(k *LicenseKey) { k.Addresses[0].HostPort = "license.example" },
 		"port 0":                          func(k *LicenseKey) { k.Addresses[0].HostPort = "license.example:0" },
 		"named port":                      func(k *LicenseKey) { k.Addresses[0].HostPort = "license.example:https" },
+		"path of a tcp address":           func(k *LicenseKey) { k.Addresses[0].Path = "/licenses" },
 		"no host":                         func(k *LicenseKey) { k.Addresses[0].HostPort = ":443" },
 	}
 	for name, change := range tests {
@@ -172,5 +173,47 @@ func TestLicenseKeyLog(t *testing.T) {
 	}
 	if !strings.Contains(log.String(), "100200300-1") {
 		t.Errorf("%s does not say which project", log.String())
+	}
+}
+
+func TestParseAddress(t *testing.T) {
+	for text, want := range map[string]string{
+		"tcp://license.example:4808":          "tcp://license.example:4808",
+		"https://license.example":             "https://license.example:443",
+		"http://[2001:db8::1]/":               "http://[2001:db8::1]:80",
+		"https://license.example:8443/a/b-c/": "https://license.example:8443/a/b-c",
+	} {
+		if got, err := ParseAddress(text); err != nil || got.String() != want {
+			t.Errorf("%s: got %s, %v; want %s", text, got, err, want)
+		}
+	}
+	for text, want := range map[string]string{
+		"license.example:4808":        "is not a transport",
+		"tcp://license.example":       "is not host:port",
+		"https://license.example/a?b": "is not a path",
+
+		"https://license.example/" + strings.Repeat("a", hostPortMax): "is not a path",
+	} {
+		_, err := ParseAddress(text)
+		wantError(t, text, err, want)
+	}
+}
+
+func TestLicenseKeyKeepsThePathOfAnAddress(t *testing.T) {
+	want := exampleKey()
+	want.Addresses[2].Path = "/licenses"
+	got, err := ParseLicenseKey(want.String())
+	if diff := cmp.Diff(want, got); err != nil || diff != "" {
+		t.Errorf("%v (-written +read):\n%s", err, diff)
+	}
+}
+
+func TestAddressOfALicenseKeyNeedsAKnownTransportAndKey(t *testing.T) {
+	oneKey := append([]byte{0, 0, 1, 'a', 1}, make([]byte, 32)...) // no password, organization "a"
+	for name, c := range map[string]struct{ transport, key byte }{
+		"transport 0": {0, 0}, "transport 5": {5, 0}, "the second of one key": {1, 1},
+	} {
+		_, err := ParseLicenseKey(summed(append(bytes.Clone(oneKey), 1, c.transport, c.key, 3, 'h', ':', '1')))
+		wantError(t, name, err, "a transport or a handshake key that is not there")
 	}
 }

@@ -170,3 +170,9 @@ func BenchmarkTree1024(b *testing.B) {
 		tree.Root()
 	}
 }
+
+func TestPathOfAMissingLeafPanics(t *testing.T) {
+	var tree Tree
+	tree.Add(Hash{})
+	wantPanic(t, "leaf 1 of a tree of 1", func() { tree.Path(1, nil) })
+}

@@ -345,3 +345,14 @@ func TestChosenWeek(t *testing.T) {
 		t.Errorf("%+v, %v", f, err)
 	}
 }
+
+func TestErrorBeginsWithItsPlace(t *testing.T) {
+	for want, e := range map[string]*Error{
+		"line 12: item pro: Quota: is wrong": {Line: 12, Item: "pro", Field: "Quota", Text: "is wrong"},
+		"is wrong":                           {Text: "is wrong"},
+	} {
+		if got := e.Error(); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

@@ -81,3 +81,25 @@ func TestIsAfter(t *testing.T) {
 		}
 	}
 }
+
+// [FILE-6]
+func TestFreeCapOfBorrowedSeatsNeedsALaterRelease(t *testing.T) {
+	for item, want := range map[string]Release{
+		"device-yearly; FreeCap: 2":      Release1,
+		"server; Borrow: 1d":             Release4,
+		"server; Borrow: 1d; FreeCap: 2": Release5,
+	} {
+		f := File{Items: []Item{itemWith(t, item)}}
+		if got := f.Needs(); got != want {
+			t.Errorf("%s: needs %s, want %s", item, got, want)
+		}
+	}
+}
+
+func TestReleasesInWords(t *testing.T) {
+	for r, want := range map[Release]string{Release1: "0.2.0 (ec3f8f0)", Today: "the newest version"} {
+		if got := r.String(); got != want {
+			t.Errorf("release %d: got %q, want %q", r, got, want)
+		}
+	}
+}

@@ -54,6 +54,62 @@ func TestTypographyIsUndone(t *testing.T) {
 	}
 }
 
+// wantRestored expects that a mailed text is read as the file that was signed.
+func wantRestored(t *testing.T, what, mailed, signed string) {
+	t.Helper()
+	f, err := Parse([]byte(mailed), ringOf(t, acmeKey()))
+	if err != nil {
+		t.Errorf("%s: got %v, want the signed file", what, err)
+		return
+	}
+	got, err := f.MarshalText()
+	if diff := cmp.Diff(signed, string(got)); err != nil || diff != "" {
+		t.Errorf("%s: %v (-signed +restored):\n%s", what, err, diff)
+	}
+}
+
+// [FILE-1]
+func TestLicenseIDBelowTheFileIsNotItsBeginning(t *testing.T) {
+	signed := string(mustSign(t, exampleFile(t)))
+	wantRestored(t, "a footer", signed+"\nPlease quote this in your reply:\nLicenseId: ACME-2026-001\n", signed)
+}
+
+var signedNote = SignedText{What: "note", First: "Note", Begin: "-----BEGIN-----", End: "-----END-----", SizeMax: 100}
+
+func TestRestorationsComeLikeliestFirst(t *testing.T) {
+	const block = "-----BEGIN-----\n-----END-----"
+	mailed := []byte("Hello,\nNote: 1\nAlias: R&amp;D\nLab\n" + block)
+	all := []string{
+		"Note: 1\nAlias: R&amp;D\nLab\n" + block,
+		"Note: 1\nAlias: R&amp;D Lab\n" + block,
+		"Note: 1\nAlias: R&D\nLab\n" + block,
+		"Note: 1\nAlias: R&D Lab\n" + block,
+	}
+	for taken := 1; taken <= len(all)+1; taken++ { // a reader stops at the text whose signature is right
+		var got []string
+		for text, err := range signedNote.Restorations(mailed) {
+			wantError(t, "a restoration", err, "")
+			got = append(got, strings.TrimSpace(text))
+			if len(got) == taken {
+				break
+			}
+		}
+		if diff := cmp.Diff(all[:min(taken, len(all))], got); diff != "" {
+			t.Errorf("the first %d (-want +got):\n%s", taken, diff)
+		}
+	}
+}
+
+func TestSignedTextAboveItsSizeIsRefused(t *testing.T) {
+	var got []ErrorKind
+	for _, err := range signedNote.Restorations(bytes.Repeat([]byte("x"), signedNote.SizeMax+1)) {
+		got = append(got, KindOf(err))
+	}
+	if want := []ErrorKind{TooLarge}; !slices.Equal(got, want) {
+		t.Errorf("got the errors %v, want %v", got, want)
+	}
+}
+
 func linesLost(name string) bool { return name == "in one line" || name == "some line breaks lost" }
 
 // A file with comments is restored too: they are signed. [FILE-1]

@@ -286,6 +286,11 @@ func TestSignChecks(t *testing.T) {
 		t.Errorf("%v, want a missing product", err)
 	}
 	f = exampleFile(t)
+	f.Items[0].ChargeWay = 0
+	if _, err := f.Sign(acmeKey()); KindOf(err) != MissingField {
+		t.Errorf("%v, want a missing charge way", err)
+	}
+	f = exampleFile(t)
 	f.Items = nil
 	if _, err := f.Sign(acmeKey()); KindOf(err) != MissingField {
 		t.Errorf("%v, want missing items", err)
@@ -303,5 +308,43 @@ func TestSignChecks(t *testing.T) {
 	}
 	if _, err := f.Sign(acmeKey()); KindOf(err) != TooLarge {
 		t.Errorf("%s, want too large a file", KindOf(err))
+	}
+}
+
+func TestMissingFieldOfADraftNamesTheLineOfItsItem(t *testing.T) {
+	_, err := Draft(nil, [][]Field{{{Name: "ItemId", Value: "a", Line: 7}}}, newYear2026)
+	wantError(t, "an item in line 7", err, "line 7: item a: Quota: is missing")
+}
+
+// [FILE-3]
+func TestRevisionKeepsTheIDAndTheChargeWayOfAnItem(t *testing.T) {
+	for _, field := range []Field{{Name: "ItemId", Value: "i2"}, {Name: "ChargeWay", Value: "page"}} {
+		_, err := Revise(exampleDraft(t), Change{Items: []ItemChange{{ID: "i1", Fields: []Field{field}}}}, newYear2026)
+		wantError(t, "another "+field.Name, err, field.Name+": stays as it is")
+	}
+}
+
+func TestLastRevisionNumberAsksForANewLicense(t *testing.T) {
+	f := exampleFile(t)
+	f.Revision = math.MaxUint32
+	_, err := Revise(f, Change{Bindings: []Binding{BindKey}}, newYear2027)
+	wantError(t, "one more revision", err, "no revision numbers left; issue a new license")
+}
+
+// [HA-5]
+func TestRevisionChangesWhatMayStandIn(t *testing.T) {
+	f := exampleFile(t)
+	for _, want := range []Standby{StandbyNone, StandbyQuorum, StandbyManual} {
+		next, err := Revise(f, Change{Standby: &want}, newYear2027)
+		if err != nil {
+			t.Fatal(err)
+		}
+		f, err = Parse(mustSign(t, next), ringOf(t, acmeKey()))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if f.Standby != want {
+			t.Errorf("got the standby %s, want %s", f.Standby, want)
+		}
 	}
 }

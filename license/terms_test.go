@@ -3,6 +3,7 @@ package license
 import (
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"testing"
@@ -60,20 +61,11 @@ func TestExtendedTermsReachTheDevice(t *testing.T) { // [VAL-1] [OWN-1]
 }
 
 func TestExtendedTermsInTheText(t *testing.T) {
-	item := func(way string, terms ...string) (Item, error) {
-		fields := []Field{{Name: "ItemId", Value: "a"}, {Name: "Product", Value: "p"}, {Name: "ChargeWay", Value: way},
-			{Name: "Quota", Value: "5"}, {Name: "Start", Value: "2026-01-01"}, {Name: "Expiry", Value: "2026-12-31"}}
-		for _, term := range terms {
-			name, value, _ := strings.Cut(term, ": ")
-			fields = append(fields, Field{Name: name, Value: value})
-		}
-		return ParseItem(fields)
-	}
 	for way, terms := range map[string][]string{
 		"scan":   {"Values: MaxCores=16, Note=a = b", "UpdatesUntil: 2027-12-31", "Every: year"},
 		"server": {"UpdatesUntil: 9999-12-31", "Borrow: 14d"},
 	} {
-		it, err := item(way, terms...)
+		it, err := parseTerms(way, terms...)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -104,7 +96,7 @@ func TestExtendedTermsInTheText(t *testing.T) {
 		{"server", "Borrow: 0d", "above zero"},
 		{"device-yearly", "Borrow: 1d", "concurrent ways only"},
 	} {
-		if _, err := item(c.way, c.term); err == nil || !strings.Contains(err.Error(), c.want) {
+		if _, err := parseTerms(c.way, c.term); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s with %.40s: %v, want %q", c.way, c.term, err, c.want)
 		}
 	}
@@ -234,5 +226,20 @@ func TestDeviceLicenseLimit(t *testing.T) {
 	grant := make([]byte, SignedGrantSize(len(g.AppendBinary(nil)), pathMax))
 	if _, err := ParseDeviceLicense(DeviceLicense{proof, grant}.String()); err != nil {
 		t.Error(err)
+	}
+}
+
+// A device could not enforce such a term.
+func TestItemTermsWithAnUnknownValueAreRefused(t *testing.T) {
+	for want, change := range map[string]func(*ItemTerms){
+		"11 is not a charge way":          func(it *ItemTerms) { it.ChargeWay = ConcurrentInstance + 1 },
+		"3 is not a period":               func(it *ItemTerms) { it.Every = EveryYear + 1 },
+		"start: lies outside of all time": func(it *ItemTerms) { it.Start = -1 },
+		"grace: lies outside of all time": func(it *ItemTerms) { it.Grace = math.MaxInt64 },
+	} {
+		terms := exampleFile(t).Items[0].extendedTerms()
+		change(&terms)
+		_, err := parseItemTerms(terms.appendBinary(nil))
+		wantError(t, "the leaf", err, want)
 	}
 }

@@ -3,6 +3,8 @@ package license
 import (
 	"reflect"
 	"testing"
+
+	"github.com/google/go-cmp/cmp"
 )
 
 func TestEveryFieldHasARow(t *testing.T) {
@@ -35,6 +37,38 @@ func TestEveryFieldHasARow(t *testing.T) {
 		}
 		if there[0].Loss+back[0].Loss == "" && field.Name != "Description" && field.Name != "FromFirstUse" {
 			t.Errorf("%s: a change is no loss in either direction", field.Name)
+		}
+	}
+}
+
+// [ACT-5]
+func TestItemInWordsHasOnlyTheTermsThatApply(t *testing.T) {
+	var got []string
+	for _, term := range itemWith(t, "device-monthly; Quota: 2000").InWords() {
+		got = append(got, term.Name+": "+term.Value)
+	}
+	want := []string{
+		"Charge way: device-monthly", "Quota: 2,000", "First day: 2026-01-01 UTC", "Last day: 2026-12-31 UTC",
+		"Product: p", "Versions: any", "Edition: any", "Deployment: any", "Modules: any",
+		"Tolerance: 10 %, up to 2,200", "Grace after expiry: 7 days", "Seats freed early: 200 in 30 days",
+	}
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("(-want +got):\n%s", diff)
+	}
+}
+
+// [LINK-3]
+func TestShorterOfflineUseIsALoss(t *testing.T) {
+	for _, c := range []struct{ was, is, want string }{
+		{"device-yearly", "device-yearly; OfflineFor: 3d", "offline use is limited to 3 days"},
+		{"device-yearly; OfflineFor: 3d", "device-yearly", ""},
+		{"scan", "scan; OfflineFor: 3d", "offline use is limited to 3 days"},
+		{"scan", "scan; OfflineFor: 8d", ""},
+		{"server", "server; OfflineFor: 3d", ""},
+	} {
+		changes := itemWith(t, c.is).Compare(itemWith(t, c.was))
+		if len(changes) != 1 || changes[0].Loss != c.want {
+			t.Errorf("from %q to %q: got %+v, want one change with the loss %q", c.was, c.is, changes, c.want)
 		}
 	}
 }

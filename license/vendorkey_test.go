@@ -142,3 +142,13 @@ func TestPrivateKeyIsNotShown(t *testing.T) {
 		t.Errorf("shown: %s", shown)
 	}
 }
+
+func TestMistakesWithAPublicKeyAreExplained(t *testing.T) {
+	for text, want := range map[string]string{
+		"keys/acme.key.pub":             "this is a file name",
+		"muster vendor key\nAcme Inc\n": `line 2: is not of the form "Name: value"`,
+	} {
+		_, err := ParsePublicKey([]byte(text))
+		wantError(t, text, err, want)
+	}
+}

@@ -1,0 +1,37 @@
+package license
+
+import (
+	"strings"
+	"testing"
+)
+
+// [FILE-1]
+func TestUTF16KeepsCharactersOfTwoUnits(t *testing.T) {
+	f := exampleFile(t)
+	f.Items[0].Description = "Reader for 𠮷野家"
+	signed := string(mustSign(t, f))
+	for _, encoding := range encodings {
+		wantRestored(t, encoding.name, string(encoding.do(signed)), signed)
+	}
+}
+
+// [FILE-1]
+func TestBlankLinesThatMailAddedAreDropped(t *testing.T) {
+	doubleSpaced := func(s string) string { return strings.ReplaceAll(s, "\n", "\n\n") }
+	signed := string(mustSign(t, mailedFile(t)))
+	wantRestored(t, "within lines of quoted-printable", doubleSpaced(quotePrintable(signed)), signed)
+
+	f := exampleFile(t)
+	signed = signAsWritten(t, f, "# our first license\n"+string(f.unsignedText()))
+	text, block, _ := strings.Cut(signed, beginLine)
+	wantRestored(t, "in the block of a file with comments", text+beginLine+doubleSpaced(block), signed)
+}
+
+func TestTypographyIsBlamedOnlyForABadSignature(t *testing.T) {
+	f := exampleFile(t)
+	f.Items[0].Description = "Reader – Pro"
+	_, err := Parse(mustSign(t, f), nil)
+	if KindOf(err) != UnknownKey || strings.Contains(err.Error(), "This line holds") {
+		t.Errorf("got %v, want only that the key is unknown", err)
+	}
+}
