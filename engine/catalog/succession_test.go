@@ -6,11 +6,8 @@ import (
 	"slices"
 	"testing"
 
-	"muster/internal/calendar"
 	"muster/license"
 )
-
-const day = calendar.DaySeconds
 
 // site is a catalog with the items a and b in one project. Each has ten seats from day 0; a expires on day 365.
 type site struct {
@@ -60,9 +57,19 @@ func (s *site) capB(most, held uint64) {
 	s.b.Usage.AddShare(s.p.Ordinal).Held.Store(held)
 }
 
-func (s *site) reserveBElsewhere(n uint64) {
-	other := s.project(s.b)
-	other.Shares, s.reserved[s.b.Ordinal] = []Share{{Item: s.b.Ordinal, Reserve: n}}, []Reserve{{other.Ordinal, n}}
+func (s *site) reserveB(p *Project, n uint64) {
+	p.Shares, s.reserved[s.b.Ordinal] = []Share{{Item: s.b.Ordinal, Reserve: n}}, []Reserve{{p.Ordinal, n}}
+}
+
+func (s *site) reserveBElsewhere(n uint64) { s.reserveB(s.project(s.b), n) }
+
+// spentBudgets makes both items concurrent, with an overuse budget of 50 that is spent.
+func (s *site) spentBudgets(heldOfB uint64) {
+	for _, i := range []*Item{s.a, s.b} {
+		i.ChargeWay, i.OveruseBudget = license.ConcurrentDevice, 50
+		i.Usage.Overuse.Store(50)
+	}
+	s.b.Usage.Held.Store(heldOfB)
 }
 
 func (s *site) packs(usedOfA, usedOfB uint64) {
@@ -98,6 +105,14 @@ func TestPoolAndCovers(t *testing.T) { // [STAT-8]
 	}
 }
 
+func TestItemWithoutAProjectStandsAlone(t *testing.T) { // [STAT-8]
+	s := newSite()
+	c := s.item("c", 365)
+	if pool, cover := s.Pool(c), s.SuccessionAt(s.now).Of(c); names(pool) != "L/c" || cover != (Cover{}) {
+		t.Errorf("got the pool %q and the cover %+v, want the item alone", names(pool), cover)
+	}
+}
+
 func TestCoverOfFullItem(t *testing.T) { // [STAT-8]
 	const half = "10 of 20, led by b"
 	for name, c := range map[string]struct {
@@ -126,6 +141,9 @@ func TestCoverOfFullItem(t *testing.T) { // [STAT-8]
 		"at its cap":          {func(s *site) { s.capB(2, 2) }, "", false},
 		"partly reserved":     {func(s *site) { s.reserveBElsewhere(9) }, "", true},
 		"all reserved":        {func(s *site) { s.reserveBElsewhere(10) }, "", false},
+		"its own reserve":     {func(s *site) { s.reserveB(s.p, 10) }, half, true},
+		"no budget, one seat": {func(s *site) { s.spentBudgets(9) }, "100 of 100, led by b", true},
+		"no budget, no seat":  {func(s *site) { s.spentBudgets(10) }, "100 of 100, led by b", false},
 	} {
 		s := newSite()
 		s.a.Usage.Held.Store(10)
@@ -153,28 +171,44 @@ func TestSuccessor(t *testing.T) { // [STAT-8]
 			s.b.Usage.Held.Store(2)
 		}
 	}
+	nextPack := func(usedOfA, quota uint64, every license.Every) func(*site) {
+		return func(s *site) {
+			s.packs(usedOfA, 0)
+			s.b.Quota, s.b.Every = quota, every
+			s.b.Usage.Authorizations.Store(1)
+		}
+	}
+	replacement := func(s *site) { s.a.Revoked, s.b.Start, s.b.Expiry = true, s.now, s.a.Expiry }
+	besideRevoked := func(s *site) { s.add(s.project(s.b), s.item("c", 365)).Revoked = true }
 	for name, c := range map[string]struct {
 		edit            func(*site)
 		follows, renews bool
 	}{
-		"renewal":             {func(*site) {}, true, true},
-		"starts in the grace": {func(s *site) { s.b.Start = s.a.End() }, true, true},
-		"devices have moved":  {inUse(365, 366), true, true},
-		"after a past gap":    {inUse(380, 381), true, true},
-		"in two parts":        {inTwoParts, true, true},
-		"second pack":         {func(s *site) { s.packs(5, 0) }, true, true},
-		"smaller":             {func(s *site) { s.b.Quota = 9 }, true, false},
-		"capped":              {func(s *site) { s.capB(9, 0) }, true, false},
-		"partly reserved":     {func(s *site) { s.reserveBElsewhere(1) }, true, false},
-		"additional purchase": {func(s *site) { s.b.Start = 100 * day }, true, false},
-		"needed in addition":  {inUse(350, 360), true, false},
-		"one for two":         {func(s *site) { s.project(s.b, s.item("c", 365)) }, true, false},
-		"an add-on needs a":   {func(s *site) { s.add(s.p, s.item("c", 730)).DependsOn = "a" }, true, false},
-		"gap":                 {func(s *site) { s.b.Start = s.a.End() + 1 }, false, false},
-		"depends on a":        {func(s *site) { s.b.DependsOn = "a" }, false, false},
-		"revoked":             {func(s *site) { s.b.Revoked = true }, false, false},
-		"project without it":  {func(s *site) { s.project(s.a) }, false, false},
-		"used-up pack":        {func(s *site) { s.packs(5, 10) }, false, false},
+		"renewal":                     {func(*site) {}, true, true},
+		"starts in the grace":         {func(s *site) { s.b.Start = s.a.End() }, true, true},
+		"devices have moved":          {inUse(365, 366), true, true},
+		"after a past gap":            {inUse(380, 381), true, true},
+		"in two parts":                {inTwoParts, true, true},
+		"second pack":                 {func(s *site) { s.packs(5, 0) }, true, true},
+		"pack in use":                 {nextPack(5, 10, 0), true, true},
+		"any pack after an empty one": {nextPack(10, 1, 0), true, true},
+		"monthly after an empty pack": {nextPack(10, 10, license.EveryMonth), true, true},
+		"replaces a revoked item":     {replacement, true, true},
+		"beside a revoked item":       {besideRevoked, true, true},
+		"smaller pack":                {nextPack(5, 9, 0), true, false},
+		"monthly after a pack":        {nextPack(5, 10, license.EveryMonth), true, false},
+		"smaller":                     {func(s *site) { s.b.Quota = 9 }, true, false},
+		"capped":                      {func(s *site) { s.capB(9, 0) }, true, false},
+		"partly reserved":             {func(s *site) { s.reserveBElsewhere(1) }, true, false},
+		"additional purchase":         {func(s *site) { s.b.Start = 100 * day }, true, false},
+		"needed in addition":          {inUse(350, 360), true, false},
+		"one for two":                 {func(s *site) { s.project(s.b, s.item("c", 365)) }, true, false},
+		"an add-on needs a":           {func(s *site) { s.add(s.p, s.item("c", 730)).DependsOn = "a" }, true, false},
+		"gap":                         {func(s *site) { s.b.Start = s.a.End() + 1 }, false, false},
+		"depends on a":                {func(s *site) { s.b.DependsOn = "a" }, false, false},
+		"revoked":                     {func(s *site) { s.b.Revoked = true }, false, false},
+		"project without it":          {func(s *site) { s.project(s.a) }, false, false},
+		"used-up pack":                {func(s *site) { s.packs(5, 10) }, false, false},
 	} {
 		s := newSite()
 		s.b.Start = s.a.Expiry
