@@ -3,6 +3,8 @@ package catalog
 import (
 	"fmt"
 	"testing"
+
+	"muster/license"
 )
 
 func TestObjectsInOrder(t *testing.T) {
@@ -30,4 +32,55 @@ func TestObjectsInOrder(t *testing.T) {
 	if n := testing.AllocsPerRun(1, func() { all.Needs() }); n > 0 {
 		t.Errorf("Needs decodes objects without a newer field: %v allocations", n)
 	}
+}
+
+func TestReplayKeepsTheNewerObjectOfACheckpoint(t *testing.T) {
+	key := ObjectKey{ObjectProject, 1}
+	for index, want := range map[uint64]string{4: "checkpoint", 5: "checkpoint", 6: "journal"} {
+		var all Objects
+		all.Load(Object{key, 5, []byte("checkpoint")})
+		stored := all.Set(Object{key, index, []byte("journal")})
+		if got, _ := all.Get(key); string(got.Data) != want || stored != (want == "journal") {
+			t.Errorf("entry %d: got the object of the %s, stored %t; want the %s", index, got.Data, stored, want)
+		}
+	}
+}
+
+func TestStandbyTermSuspendsALicense(t *testing.T) { // [HA-5]
+	const single, pair = `{"nodes":[{}]}`, `{"nodes":[{},{}]}`
+	aloneAt := func(second int64) string { return fmt.Sprintf(`{"nodes":[{},{}],"alone":%d}`, second) }
+	for name, c := range map[string]struct {
+		standby       license.Standby
+		members, want string
+	}{
+		"none allows a single server":           {license.StandbyNone, single, "active"},
+		"none forbids a cluster":                {license.StandbyNone, pair, "suspended"},
+		"quorum allows a cluster":               {license.StandbyQuorum, pair, "active"},
+		"quorum forbids a promotion":            {license.StandbyQuorum, aloneAt(today + 1), "suspended"},
+		"quorum ignores a promotion before it":  {license.StandbyQuorum, aloneAt(today - 1), "active"},
+		"manual allows a promotion at any time": {license.StandbyManual, aloneAt(today + 1), "active"},
+	} {
+		s := newServer(t)
+		file := s.file("L", "")
+		file.Standby = c.standby
+		s.importFile(file)
+		s.store(ObjectKey{ObjectMembers, 1}, []byte(c.members))
+		s.wantState(name, "L/a", c.want)
+		s.restart()
+		s.wantState(name+", after a restart", "L/a", c.want)
+		s.store(ObjectKey{ObjectMembers, 1}, []byte(single))
+		s.wantState(name+", as a single server again", "L/a", "active")
+	}
+}
+
+func TestChangeOfMembersKeepsAnUnverifiedLicenseSuspended(t *testing.T) { // [HA-5], [FILE-5]
+	s := newServer(t)
+	s.vendor = s.newKey("Other")
+	s.trustKey(s.vendor)
+	file := s.file("L", "")
+	file.Standby = license.StandbyQuorum
+	s.importFile(file)
+	s.must(s.RemoveVendorKey(s.vendor.ID, true))
+	s.store(ObjectKey{ObjectMembers, 1}, []byte(`{"nodes":[{}]}`))
+	s.wantState("without its key", "L/a", "suspended")
 }
