@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"testing"
-
-	"muster/activation/store"
 )
 
 // [SALE-1]
@@ -23,7 +21,7 @@ func TestOrderFindsItsSale(t *testing.T) {
 	refuse(s, s.TakeOrder, `"customer": {"name": "Maria", "contacts": ["new@example.org"]}, `+order, "sold already to customer")
 	do(s, s.PutCustomer, `"organization": "`+first.Organization+`", "name": "Mary", "contacts": ["mary@example.org"]`)
 	s.want("after a change of its customer", s.sell(order).License, first.License)
-	s.must(s.Store.Write(t.Context(), func(tx *store.Tx) error { return s.Erase(tx, first.Organization) }))
+	s.erase(first.Organization)
 	s.want("after an erasure", s.sell(order).License, first.License)
 	for _, another := range []string{
 		maria + `"order": "1", "template": "forever"`, maria + order + `, "license": "L2"`,
@@ -214,6 +212,6 @@ func TestAddressFollowsTheFacts(t *testing.T) {
 	s.want("a new address", pay("new@example.org"), "[new@example.org]")
 	s.want("a faulty address", pay("new at example.org"), "[new@example.org]")
 	s.want("the customer's address again", pay("maria@example.org"), "[]")
-	s.write(func(tx *store.Tx) error { return s.Erase(tx, e.Organization) })
+	s.erase(e.Organization)
 	s.want("after an erasure", pay("newest@example.org"), "[]")
 }

@@ -51,3 +51,10 @@ func TestArticleWithoutAQuota(t *testing.T) {
 	s.want("more", s.amend(e, `"articles": 6`).Items[0]["Quota"], "6")
 	s.want("as many of another article", s.amend(e, `"template": "pro"`).Items[0]["Quota"], "12")
 }
+
+// [SALE-8]
+func TestSameNumberOfArticlesKeepsTheQuotaOfTheStaff(t *testing.T) {
+	s := newShop(t)
+	e := s.amend(s.sell(`"template": "pro", "articles": 3`), `"terms": {"Quota": 5}`)
+	s.want("the quota", termsOf(s.amend(e, `"articles": 3`).Items, "Quota"), "app 5")
+}

@@ -123,3 +123,32 @@ func TestTermsInAnEarlierFormAreNoChange(t *testing.T) {
 	s.want("the changes by a renewal", len(do(s, s.amending(e), `"months": 1`).Changes), 1)
 	s.want("mails", s.mails(e), "entitlement.created maria, license.issued maria")
 }
+
+// [SALE-4]
+func TestLicenseBecomesRecurringAtItsNextPayment(t *testing.T) {
+	s := newShop(t)
+	e := s.sell(`"template": "monthly", "terms": {"Grace": "1d"}`)
+	do(s, s.PutTemplate, article("monthly", `"recurring": true, `+testArticles["monthly"]))
+	e = s.amend(e, `"note": "called"`)
+	s.want("recurring after a note", spaced(e.Recurring, termsOf(e.Items, "Grace")), "false app 1d")
+	e = s.amend(e, `"months": 1`)
+	s.want("recurring after a payment", spaced(e.Recurring, termsOf(e.Items, "Grace")), "true app 7d")
+}
+
+// [SALE-3]
+func TestRenewalThatWouldDeliverNothingIsRefused(t *testing.T) {
+	s := newShop(t)
+	refuse(s, s.amending(s.sell(`"template": "monthly", "lastDay": "9999-12-31"`)), `"months": 1`, "nothing to renew")
+
+	do(s, s.PutTemplate, article("pack", `"model": "pay-per-use", "months": 12, "items": [{"Quota": 100`))
+	pack := s.sell(`"template": "pack"`)
+	after := func(used uint64) func(*store.Tx, Amendment) (*Amended, error) {
+		return func(tx *store.Tx, a Amendment) (*Amended, error) {
+			a.Used = map[string]uint64{"app": used}
+			return s.Amend(tx, pack.License, a)
+		}
+	}
+	refuse(s, after(100), `"months": 12`, "has used up its quota of 100")
+	s.want("with a scan left", do(s, after(99), `"months": 12`).Entitlement.LastDay, "2028-12-30")
+	s.want("with a second pack", do(s, after(100), `"months": 12, "articles": 2`).Entitlement.LastDay, "2029-12-30")
+}
