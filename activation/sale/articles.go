@@ -96,14 +96,18 @@ func (e *Record) become(next *Record, at int64) error {
 }
 
 // continuedIDs maps the ids of new items to those of the former items that they continue, so that seats and counts
-// stay. The uses of a trial do not count against the purchase.
+// stay. The uses of a trial do not count against the purchase. Present items come before retired ones, which may be
+// those of a trial.
 func (e *Record) continuedIDs(former, addOns, items []signer.Terms) map[string]string {
-	continued := without(former, addOns)
-	if e.Trial != "" {
-		continued = slices.DeleteFunc(continued, isMetered)
+	continued := make([]string, len(items))
+	for _, candidates := range [][]signer.Terms{without(e.Items, addOns), without(e.Retired, addOns)} {
+		if e.Trial != "" {
+			candidates = slices.DeleteFunc(candidates, isMetered)
+		}
+		addSuccessions(continued, candidates, items)
 	}
 	ids := map[string]string{}
-	for i, id := range successions(continued, items) {
+	for i, id := range continued {
 		own := items[i]["ItemId"]
 		if id == "" && hasItem(former, own) {
 			id = fmt.Sprintf("%.26s-%d", own, len(former)+i+1)
@@ -130,10 +134,9 @@ func (e *Record) renameItems(ids map[string]string) {
 	}
 }
 
-// successions has for each item the id of the former item that it continues, or "". That one counts in the same way,
-// and has the same id, or else the same product.
-func successions(former, items []signer.Terms) []string {
-	ids := make([]string, len(items))
+// addSuccessions fills the empty places of ids, one for each item, with the id of the former item that it continues.
+// That one counts in the same way, and has the same id, or else the same product.
+func addSuccessions(ids []string, former, items []signer.Terms) {
 	for _, term := range []string{"ItemId", "Product"} {
 		for i, item := range items {
 			at := slices.IndexFunc(former, func(was signer.Terms) bool {
@@ -144,7 +147,6 @@ func successions(former, items []signer.Terms) []string {
 			}
 		}
 	}
-	return ids
 }
 
 func hasItem(items []signer.Terms, id string) bool {

@@ -8,10 +8,21 @@ func TestScansOfATrialDoNotCountAgainstThePurchase(t *testing.T) {
 	const scans = `"items": [{"ChargeWay": "scan", "Quota": 100`
 	do(s, s.PutTemplate, article("try-scans", `"trial": true, "days": 14, `+scans))
 	do(s, s.PutTemplate, article("scans", `"months": 12, `+scans))
+	do(s, s.PutTemplate, article("more-scans", `"months": 12, "items": [{"ChargeWay": "scan", "Quota": 1000`))
 
 	e := s.activate(s.sell(`"template": "try-scans", "hosted": false`), serverA)
 	s.amend(e, `"template": "scans"`)
 	s.want("the purchase counts under a new id", termsOfFile(s.file(e), "Quota", "Revoked"), "app-2 100, app 100 true")
+	s.amend(e, `"template": "more-scans"`)
+	s.want("an upgrade keeps that count", termsOfFile(s.file(e), "Quota", "Revoked"), "app-2 1000, app 100 true")
+}
+
+// [SALE-5]
+func TestReturnToAFormerArticleContinuesItsItem(t *testing.T) {
+	s := newShop(t)
+	e := s.amend(s.sell(`"template": "monthly"`), `"template": "forever"`)
+	s.want("the item of another charge way", termsOf(e.Items), "app-2")
+	s.want("the item after the return", termsOf(s.amend(e, `"template": "monthly"`).Items), "app")
 }
 
 func TestUpgradeOfAPerpetualLicenseKeepsItsUpdates(t *testing.T) {
