@@ -79,9 +79,6 @@ func (t *Template) applyModel() error {
 		if err != nil {
 			return web.Invalid("model", "item %s: %v", item["ItemId"], err)
 		}
-		if item == nil {
-			continue // checkTemplateItem refuses it
-		}
 		for _, f := range fields {
 			item[f.Name] = f.Value
 		}
