@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"muster/engine"
 )
@@ -38,5 +39,32 @@ func TestNoAdviceFromGaps(t *testing.T) { // [SOLD-5]
 		if need, known := p.suggested(nil, false); need != 0 || known {
 			t.Errorf("%d are suggested, want none", need)
 		}
+	}
+}
+
+func TestRejectableFrom(t *testing.T) { // [SOLD-5]
+	for name, c := range map[string]struct {
+		byDevice      bool
+		reports, days int
+		want          string
+	}{
+		"the records are complete":          {false, 1, 0, ""},
+		"newer records have replaced some":  {false, 1100, 0, "2026-11-24"},
+		"the records are too old":           {false, 1, 40, "2026-11-28"},
+		"the use by device makes up for it": {true, 1100, 0, ""},
+	} {
+		s := newSite(t)
+		s.buy("L", "Quota: 100000")
+		s.do(func(core *engine.Core) error { return core.CountUseByDevice(c.byDevice) })
+		for range c.reports {
+			s.device(1).use(1)
+			s.pass(time.Second)
+		}
+		s.passDays(c.days)
+		s.do(func(core *engine.Core) error {
+			all := &engine.Withdrawal{UUID: s.device(1).uuid(), To: core.Unix() + 1}
+			wantEqual(t, name, RejectableFrom(core, all), c.want)
+			return nil
+		})
 	}
 }

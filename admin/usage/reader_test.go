@@ -7,11 +7,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"muster/admin/admintest"
 	"muster/admin/objects"
 	"muster/engine"
 	"muster/engine/catalog"
-	"muster/license"
 )
 
 func TestReaderTakesTurns(t *testing.T) {
@@ -79,6 +77,37 @@ func TestSmallItemsShareTurns(t *testing.T) {
 	})
 }
 
+func TestPanicInTheDeciderReachesTheReader(t *testing.T) {
+	s := newServer(t)
+	defer func() { wantEqual(t, "the panic", recover(), "a bug") }()
+	s.read(func(r *Reader) { r.eachItem(r.cat.Items[1:], func(*catalog.Item) { panic("a bug") }) })
+}
+
+func TestLargeItemIsReadInSeveralTurns(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSite(t)
+		s.buy("L", "Modules: a, b, c, d, e, f, g, h, i, j, k, l, m, n, o, p")
+		before := s.Runs
+		s.read(func(r *Reader) {
+			r.eachItem(r.cat.Items[1:], func(*catalog.Item) {
+				for range 5 {
+					r.Do(func(*engine.Core) { time.Sleep(turnTime) })
+				}
+			})
+		})
+		wantEqual(t, "turns", s.Runs-before, 5)
+	})
+}
+
+func TestTitlesTellListedItemsApart(t *testing.T) {
+	s := newSite(t)
+	s.buy("L", "Description: Scanner")
+	s.buy("M", "Description: Scanner; Revoked: true")
+	wantEqual(t, "beside an item of that name", s.row("term", "L").Title, "Scanner (L/a)")
+	s.archive("M")
+	wantEqual(t, "beside an archived one", s.row("term", "L").Title, "Scanner")
+}
+
 func TestOutlookIsKept(t *testing.T) {
 	b := newServer(t)
 	scans := b.Catalog().Items[1]
@@ -102,37 +131,11 @@ func TestOutlookIsKept(t *testing.T) {
 	expect("on the next day", true)
 }
 
-// newServer has a license for 100 scans and 100 devices.
-func newServer(t *testing.T) *admintest.Server {
+// newServer has licenses for 100 scans and 100 devices.
+func newServer(t *testing.T) *site {
 	t.Helper()
-	b := admintest.New(t)
-	must := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
-	var items [][]license.Field
-	for _, way := range []string{"scan", "device-yearly"} {
-		items = append(items, []license.Field{
-			{Name: "ItemId", Value: way}, {Name: "Product", Value: "DBR"}, {Name: "ChargeWay", Value: way},
-			{Name: "Quota", Value: "100"}, {Name: "Start", Value: "2026-01-01"}, {Name: "Expiry", Value: "2027-12-31"},
-		})
-	}
-	header := []license.Field{
-		{Name: "LicenseId", Value: "1001"}, {Name: "OrganizationID", Value: "2001"}, {Name: "Bindings", Value: "key"},
-	}
-	file, err := license.Draft(header, items, b.Time.Unix())
-	must(err)
-	file, err = license.Activate(file, []license.UUID{b.Identity.UUID()}, b.Time.Unix())
-	must(err)
-	text, err := file.Sign(b.Vendor)
-	must(err)
-	must(b.Do(t.Context(), func(c *engine.Core) error {
-		parsed, err := c.Edit.Current().ParseLicense(text)
-		must(err)
-		_, err = c.Edit.ImportLicense(parsed, catalog.ImportTarget{})
-		return err
-	}))
-	return b
+	s := newSite(t)
+	s.buy("L", "Quota: 100")
+	s.buy("M", seats, "Quota: 100")
+	return s
 }

@@ -43,3 +43,33 @@ func TestSuggestedUsesLast(t *testing.T) {
 		}
 	}
 }
+
+func TestSuggestedQuota(t *testing.T) { // [STAT-7]
+	for name, c := range map[string]struct {
+		terms string
+		play  func(*site)
+		want  uint64
+	}{
+		"a pack gets the scans of a year":        {"", scanDaily(20, 10), 3700},
+		"two weeks of use are needed":            {"", scanDaily(13, 10), 0},
+		"days without a quota do not slow it":    {"Quota: 200", scanDaily(40, 10), 3700},
+		"a monthly quota gets those of a month":  {monthly, scanDaily(20, 10), 310},
+		"seats include the refused devices":      {seats, work(5), 5},
+		"spare seats are left out":               {seats + "; Quota: 10", work(5), 5},
+		"seats that run out get a year's growth": {seats + "; Quota: 100", grow(60), 424},
+		"a domain needs no quota":                {domain, idle, 0},
+	} {
+		s := newSite(t)
+		s.buy("L", c.terms)
+		c.play(s)
+		wantEqual(t, name, s.row("term", "L").Suggested, c.want)
+	}
+}
+
+func TestSuggestedQuotaCoversTheCurrentMonth(t *testing.T) { // [PER-1]
+	s := newSite(t)
+	s.buy("L", monthly)
+	s.scanDaily(20, 10)
+	s.device(1).use(500)
+	wantEqual(t, "after 620 scans in December", s.row("term", "L").Suggested, 620)
+}
