@@ -215,3 +215,52 @@ func TestFileThatWasHeldBackGainsNoTime(t *testing.T) {
 	b.staysAhead(issued, issued.UTC().Format("clock says 2 Jan 2006, 15:04 UTC,"))
 	b.staysAhead(issued, "has served devices on 401 or more later days")
 }
+
+func TestLaterTimeIsNoStepBack(t *testing.T) {
+	b := newBed(t)
+	b.imported("1", nil)
+	b.edit(func(c *Core) error { return c.SetBack(b.now.Add(time.Hour).UnixNano()) })
+	equal(t, "the steps", b.core.ClockSteps(), ClockSteps{})
+	equal(t, "the time", b.core.Unix(), b.now.Unix())
+}
+
+func TestProvenStepCountsOnlyTheLaterDays(t *testing.T) {
+	b := newBed(t)
+	d := b.device(b.imported("1", oneSeat))
+	for range 5 {
+		d.granted(want("DBR"))
+		b.tick(aDay)
+	}
+	truth := b.now.Add(time.Hour)
+	b.tick(tenYears)
+	b.importing(b.revisionAt(truth, 2))
+	b.setBack(b.now.Sub(truth))
+	equal(t, "the time that was taken back", b.core.ClockSteps().Back, 0)
+}
+
+func TestNoContactLiesAfterATimeThatWasSetBack(t *testing.T) {
+	b := newBed(t)
+	p, d := b.fullItem(nodeLocked, 1)
+	b.tick(aDay)
+	b.device(p).refused(want("DBR"), protocol.LimitExceeded)
+	d[0].mustCheckIn()
+	b.setBack(aDay)
+	equal(t, "the last contact", d[0].view().Streams[0].LastSeen, b.now.Unix())
+	refusals, _ := b.core.Refusals(0, 0)
+	equal(t, "the time of the refusal", refusals[0].Time, b.now.Unix())
+}
+
+func TestEndedLoanIsKeptWhileTheClockCanGoBackToIt(t *testing.T) { // [BORROW-1]
+	b := newBed(t)
+	p := b.imported("1", oneSeat, []string{"Product", "DCV", "Expiry", "2030-12-31"})
+	b.device(p).granted(b.borrowing(want("DBR"), aDay))
+	scanner := b.device(p)
+	for day := range setBackDays + 5 {
+		b.tick(aDay)
+		scanner.granted(want("DCV"))
+		if day == setBackDays-5 {
+			equal(t, "the stored loans within the limit", len(b.core.loans.places()), 1)
+		}
+	}
+	equal(t, "the stored loans beyond it", len(b.core.loans.places()), 0)
+}

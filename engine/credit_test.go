@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -74,5 +75,102 @@ func TestLateReportAfterCreditWasDropped(t *testing.T) {
 	d.report(10)
 	if u := b.item(1).Usage; u.Uses.Load() != 10 || u.NotReported.Load() != 0 {
 		t.Errorf("%d uses and %d not reported, 10 were made", u.Uses.Load(), u.NotReported.Load())
+	}
+}
+
+var withCredit = []string{"Quota", "1000", "Credit", "10", "OfflineFor", "1d"}
+
+func (b *bed) wantCredits(item uint32, setAside, notReported uint64) {
+	b.t.Helper()
+	u := b.item(item).Usage
+	if u.SetAside.Load() != setAside || u.NotReported.Load() != notReported {
+		b.t.Errorf("item %d: %d uses are set aside and %d not reported, want %d and %d",
+			item, u.SetAside.Load(), u.NotReported.Load(), setAside, notReported)
+	}
+}
+
+func TestCreditIsNotRefilledForADeviceThatGetsNoGrant(t *testing.T) { // [SCAN-4]
+	for name, bar := range map[string]func(*bed, *unit){
+		"a blocked device":   (*bed).block,
+		"a disabled project": func(b *bed, d *unit) { b.editProject(d.p, catalog.ProjectEdit{Disabled: new(true)}) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			b := newBed(t)
+			d := b.device(b.imported("1", withCredit))
+			d.granted(wantWith(protocol.TermCredit))
+			d.report(3)
+			b.wantCredits(1, 10, 0)
+			bar(b, d)
+			d.report(3)
+			b.wantCredits(1, 7, 0)
+		})
+	}
+}
+
+func TestCreditFollowsTheDeviceToAnotherProject(t *testing.T) { // [SCAN-4] [PRJ-7]
+	b := newBed(t)
+	office := b.imported("1", withCredit)
+	d := b.device(office)
+	b.capAt(office, 10)
+	d.granted(wantWith(protocol.TermCredit))
+	b.wantServed("-", b.device(office))
+	d.p = b.second(office)
+	d.granted(wantWith(protocol.TermCredit))
+	b.wantCredits(1, 10, 0)
+	b.wantServed("+", b.device(office))
+}
+
+func TestCreditIsNotChargedAfterTheTermWasDropped(t *testing.T) { // [SCAN-4]
+	b := newBed(t)
+	b.device(b.imported("1", withCredit)).granted(wantWith(protocol.TermCredit))
+	b.revise([]string{"Quota", "1000"})
+	b.tick(2 * aDay)
+	b.wantCredits(1, 0, 0)
+}
+
+func TestCreditsOfOneStreamEndSeparately(t *testing.T) { // [SCAN-4]
+	b := newBed(t)
+	other := slices.Concat(withCredit, []string{"Product", "DCV"})
+	d := b.device(b.imported("1", withCredit, other))
+	for _, product := range []string{"DBR", "DCV"} {
+		in := wantWith(protocol.TermCredit)
+		in.Product = []byte(product)
+		d.granted(in)
+	}
+	b.revise([]string{"Quota", "1000"}, other)
+	d.granted(wantWith(protocol.TermCredit))
+	b.wantCredits(1, 0, 0)
+	b.recover()
+	b.revise(withCredit, other)
+	d.granted(wantWith(protocol.TermCredit))
+	b.wantCredits(1, 10, 0)
+	b.wantCredits(2, 10, 0)
+	equal(t, "the rows of credits", b.core.creditTable.Rows(), 2)
+}
+
+func TestDeviceShowsItsCredit(t *testing.T) { // [SCAN-4]
+	b := newBed(t)
+	d := b.device(b.imported("1", withCredit))
+	d.granted(wantWith(protocol.TermCredit))
+	equal(t, "the uses set aside", d.view().Seats[0].SetAside, 10)
+	b.tick(2 * aDay)
+	equal(t, "the uses not reported", d.view().Seats[0].NotReported, 10)
+}
+
+func TestCreditChargedByAWrongClockIsSetAsideAgain(t *testing.T) { // [SCAN-4]
+	for name, ahead := range map[string]time.Duration{"granted before the jump": 0, "granted after it": 30 * aDay} {
+		t.Run(name, func(t *testing.T) {
+			b := newBed(t)
+			d := b.device(b.imported("1", withCredit))
+			b.tick(ahead)
+			d.granted(wantWith(protocol.TermCredit))
+			b.tick(3 * aDay)
+			b.wantCredits(1, 0, 10)
+			b.setBack(ahead + 3*aDay)
+			b.tick(time.Second)
+			b.wantCredits(1, 10, 0)
+			b.tick(aDay)
+			b.wantCredits(1, 0, 10)
+		})
 	}
 }

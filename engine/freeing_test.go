@@ -164,3 +164,42 @@ func TestOnlyTheVendorWaivesFreeCap(t *testing.T) { // [SEAT-3]
 	b.wantFreed(0)
 	b.wantServed("+", b.device(d[0].p))
 }
+
+func TestRefusedFreeingSaysWhenItIsPossibleAgain(t *testing.T) { // [DEV-4]
+	b := newBed(t)
+	p, d := b.fullItem(nodeLocked, 2)
+	b.freeSeatOf(d[0])
+	b.device(p).mustCheckIn()
+	b.wantRefusal("wait until 2026-12-23 UTC, or ask the vendor", func(c *Core) error { return c.FreeSeat(d[1].uuid, 1) })
+}
+
+func TestOnlyHeldSeatsCanBeFreed(t *testing.T) { // [DEV-4]
+	b := newBed(t)
+	p := b.imported("1", serverSeats, []string{"Product", "DCV"})
+	seated, scanning := b.device(p), b.device(p)
+	seated.mustCheckIn()
+	scanning.granted(want("DCV"))
+	equal(t, "freeing a held seat", seated.view().Seats[0].Freeing, FreeingCounted)
+	equal(t, "freeing a grant for scans", scanning.view().Seats[0].Freeing, FreeingRefused)
+	b.tick(time.Hour)
+	equal(t, "freeing an ended seat", seated.view().Seats[0].Freeing, FreeingRefused)
+}
+
+func TestRefusalEndsNoGrantThatWasNotFreed(t *testing.T) { // [SEAT-2]
+	b := newBed(t)
+	_, d := b.fullItem(serverSeats, 1)
+	b.tick(time.Hour)
+	b.block(d[0])
+	equal(t, "the ended grants", len(d[0].checkIn(wantWith(protocol.TermReasons)).Ended), 0)
+}
+
+func TestReturnOfAFreedDeviceUndoesItsCount(t *testing.T) { // [SEAT-2]
+	b := newBed(t)
+	p, d := b.fullItem(nodeLocked, 1)
+	b.retaken(d[0])
+	b.wantFreed(0)
+	d[0].release()
+	d[0].mustCheckIn() // it is no longer a predecessor
+	b.tick(30 * aDay)
+	b.wantServed("-+", b.device(p), d[0])
+}

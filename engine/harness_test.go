@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -384,4 +385,92 @@ func importText(c *Core, text []byte, target catalog.ImportTarget) (*catalog.Imp
 		return nil, err
 	}
 	return c.Edit.ImportLicense(file, target)
+}
+
+// editProject changes a project, and returns it.
+func (b *bed) editProject(p *catalog.Project, change catalog.ProjectEdit) (edited *catalog.Project) {
+	b.t.Helper()
+	b.edit(func(c *Core) (err error) {
+		edited, err = c.EditProject(p.ID, change)
+		return err
+	})
+	return edited
+}
+
+// revise imports the next revision of license 1, with items as for licenseOf.
+func (b *bed) revise(items ...[]string) {
+	b.t.Helper()
+	next := b.licenseOf("1", items...)
+	next.Revision = b.item(1).License.File.Revision + 1
+	b.importing(b.sign(next))
+}
+
+func (b *bed) block(d *unit) {
+	b.t.Helper()
+	b.edit(func(c *Core) error { return c.BlockDevice(d.uuid, true) })
+}
+
+// wantRefusal runs an edit that has to fail with a text.
+func (b *bed) wantRefusal(text string, f func(*Core) error) {
+	b.t.Helper()
+	var err error
+	b.batch(func() { err = f(b.core) })
+	if err == nil || !strings.Contains(err.Error(), text) {
+		b.t.Errorf("got the error %v, want one with %q", err, text)
+	}
+}
+
+// granted checks in, and demands a grant.
+func (d *unit) granted(in *protocol.CheckIn) protocol.Answer {
+	d.b.t.Helper()
+	a := d.checkIn(in)
+	if a.Kind != protocol.KindGranted {
+		d.b.t.Fatalf("check-in answered type %d code %v, want a grant", a.Kind, a.Code)
+	}
+	return a
+}
+
+// resent checks in, loses the answer, and returns the answer to the same request after a change.
+func (d *unit) resent(in *protocol.CheckIn, meanwhile func()) protocol.Answer {
+	d.b.t.Helper()
+	d.asked = in
+	r := d.change(protocol.KindCheckIn)
+	r.CheckIn = in
+	d.take(d.send(r))
+	meanwhile()
+	return d.send(r)
+}
+
+// wantWith is a check-in for DBR by an application that keeps to some terms.
+func wantWith(terms protocol.Terms) *protocol.CheckIn {
+	in := want("DBR")
+	in.Terms = terms
+	return in
+}
+
+func wantInstances(n uint32) *protocol.CheckIn {
+	in := wantWith(protocol.TermReasons)
+	in.Deployment, in.Instances = []byte("server"), n
+	return in
+}
+
+// wantOn is a check-in from a machine. Machines with different numbers share no part.
+func wantOn(machine uint64) *protocol.CheckIn {
+	in := want("DBR")
+	in.Machine = machine * 0x0001_0001_0001_0001
+	return in
+}
+
+// borrowing is a check-in that borrows its seat for a time.
+func (b *bed) borrowing(in *protocol.CheckIn, length time.Duration) *protocol.CheckIn {
+	in.BorrowUntil = uint64(b.now.Add(length).Unix())
+	in.Terms |= protocol.TermReasons | protocol.TermExtended
+	return in
+}
+
+func equal[T comparable](t testing.TB, what string, got, want T) {
+	t.Helper()
+	if got != want {
+		t.Errorf("%s: got %v, want %v", what, got, want)
+	}
 }

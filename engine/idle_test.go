@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"strconv"
 	"testing"
 	"time"
 
@@ -104,5 +105,53 @@ func TestIdleWatchForgetsEndedSeats(t *testing.T) {
 	}
 	if n := len(b.core.idle.seats); n != 1 {
 		t.Errorf("%d seats are watched, want 1", n)
+	}
+}
+
+func TestIdleTimeIsKnownOnlyWhereSilenceMeansSomething(t *testing.T) { // [USER-3]
+	b := newBed(t)
+	p := b.imported("1", []string{"ChargeWay", "concurrent-device", "Borrow", "14d"},
+		[]string{"Product", "DCV", "ChargeWay", "device-yearly"})
+	idle, busy, borrower, yearly := b.device(p), b.device(p), b.device(p), b.device(p)
+	b.wantServed("++", idle, busy)
+	borrower.granted(b.borrowing(want("DBR"), aDay))
+	yearly.granted(want("DCV"))
+	yearly.report(1)
+	b.tick(10 * time.Minute)
+	seconds := func(d *unit) string {
+		if idle := d.view().Seats[0].IdleSeconds; idle != nil {
+			return strconv.FormatInt(*idle, 10)
+		}
+		return "not known"
+	}
+	equal(t, "a seat of an item without reports", seconds(idle), "not known")
+	busy.report(1)
+	equal(t, "an idle seat", seconds(idle), "600")
+	equal(t, "a seat in use", seconds(busy), "0")
+	equal(t, "a borrowed seat", seconds(borrower), "not known")
+	equal(t, "a yearly seat", seconds(yearly), "not known")
+}
+
+func TestIdleTimeBeginsWithTheSetting(t *testing.T) { // [USER-3]
+	b := newBed(t)
+	p, d := b.fullItem(floatingSeats, 1)
+	for range 10 {
+		b.tick(2 * time.Minute)
+		d[0].mustCheckIn()
+	}
+	b.editProject(p, catalog.ProjectEdit{IdleSeconds: new(int64(600))})
+	b.device(p).queue(want("DBR"))
+	b.wantServed("++", d[0], d[0])
+}
+
+func TestIdleSettingLeavesServerSeatsAlone(t *testing.T) { // [USER-3]
+	b := newBed(t)
+	p, d := b.fullItem(serverSeats, 1)
+	b.editProject(p, catalog.ProjectEdit{IdleSeconds: new(int64(600))})
+	waiter := b.device(p)
+	for range 10 {
+		b.tick(2 * time.Minute)
+		waiter.queue(want("DBR"))
+		d[0].mustCheckIn()
 	}
 }

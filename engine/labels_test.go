@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -24,19 +25,13 @@ func (d *unit) name(label string) protocol.Answer {
 // labels are the operator's and the device's own.
 func (d *unit) labels() [2]string {
 	d.b.t.Helper()
-	v, err := d.b.core.Device(d.uuid)
-	if err != nil {
-		d.b.t.Fatal(err)
-	}
+	v := d.view()
 	return [2]string{v.Label, v.OwnLabel}
 }
 
 func (b *bed) wantLabels(p *catalog.Project, wanted bool) {
 	b.t.Helper()
-	b.edit(func(c *Core) error {
-		_, err := c.EditProject(p.ID, catalog.ProjectEdit{DeviceLabels: &wanted})
-		return err
-	})
+	b.editProject(p, catalog.ProjectEdit{DeviceLabels: &wanted})
 }
 
 // TestOwnLabel: a device's label is kept only where the project wants it, and only if a
@@ -189,4 +184,41 @@ func TestLabelSwitchSparesOtherReports(t *testing.T) {
 		b.wantLabels(p, wanted)
 		d.report(1) // fails unless it is accepted
 	}
+}
+
+func TestRefusedDeviceIsAskedForItsLabel(t *testing.T) {
+	b := newBed(t)
+	p, holders := b.fullItem(serverSeats, 1)
+	b.wantLabels(p, true)
+	d := b.device(p)
+	equal(t, "the mark in the first refusal", d.checkIn(wantWith(protocol.TermLabel)).LabelMark, protocol.LabelNow)
+	equal(t, "the mark in the second", d.checkIn(labeled("gate-3")).LabelMark, protocol.LabelMark([]byte("gate-3")))
+	equal(t, "the label of the refused device", b.core.RefusedLabel(d.uuid), "gate-3")
+
+	holders[0].release()
+	d.mustCheckIn()
+	equal(t, "that label after a grant", b.core.RefusedLabel(d.uuid), "")
+}
+
+func TestRefusedLabelsGoWithTheProjectsSetting(t *testing.T) {
+	b := newBed(t)
+	office, _ := b.fullItem(serverSeats, 1)
+	lab := b.second(office)
+	b.wantLabels(office, true)
+	b.wantLabels(lab, true)
+	desk, bench := b.device(office), b.device(lab)
+	desk.checkIn(labeled("desk"))
+	bench.checkIn(labeled("bench"))
+	b.wantLabels(office, false)
+	equal(t, "the label in the office", b.core.RefusedLabel(desk.uuid), "")
+	equal(t, "the label in the lab", b.core.RefusedLabel(bench.uuid), "bench")
+}
+
+func TestOnlyTheNewestRefusedLabelsAreKept(t *testing.T) {
+	b := newBed(t)
+	p, _ := b.fullItem(serverSeats, 1)
+	b.wantLabels(p, true)
+	requests := b.crowd(p, refusedLabelsMax+1, func(i int) *protocol.CheckIn { return labeled(strconv.Itoa(i)) })
+	equal(t, "the oldest label", b.core.RefusedLabel(requests[0].Request.UUID), "")
+	equal(t, "the next label", b.core.RefusedLabel(requests[1].Request.UUID), "1")
 }

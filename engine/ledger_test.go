@@ -22,7 +22,12 @@ func (b *bed) fork() *bed {
 // statement makes a usage statement and reads it as the vendor does.
 func (b *bed) statement() *ledger.Statement {
 	b.t.Helper()
-	q := StatementQuery{}
+	return b.statementFor("")
+}
+
+func (b *bed) statementFor(vendor string) *ledger.Statement {
+	b.t.Helper()
+	q := StatementQuery{Vendor: vendor}
 	for done := false; !done; {
 		b.edit(func(c *Core) (err error) {
 			done, err = q.Step(c)
@@ -226,4 +231,40 @@ func BenchmarkStatement(bench *testing.B) {
 			}
 		}
 	})
+}
+
+func TestRestoreIsNotedOnce(t *testing.T) { // [LEDG-2]
+	b := newBed(t)
+	b.imported("1", nil)
+	for _, want := range []bool{true, false} {
+		b.batch(func() { equal(t, "the restore is new", b.core.NoteRestore(ledger.Restore{Reason: "a disk"}), want) })
+	}
+	equal(t, "the restores in the statement", len(b.statement().Restores), 1)
+}
+
+func TestStatementContinuesAcrossABlock(t *testing.T) { // [LEDG-2]
+	b := newBed(t)
+	d := b.device(b.imported("1", []string{"Quota", "100000"}))
+	d.mustCheckIn()
+	last := b.statement()
+	for range ledger.BlockMinutes + 1 {
+		d.report(1)
+		b.tick(time.Minute)
+	}
+	b.recover()
+	if f := b.statement().Since(last); len(f) != 1 || f[0].Kind != ledger.KindContinues {
+		t.Errorf("got the findings %+v, want that it continues", f)
+	}
+}
+
+func TestMinuteWithoutUseIsNotClosed(t *testing.T) { // [LEDG-1]
+	b := newBed(t)
+	d := b.device(b.imported("1", serverSeats))
+	d.mustCheckIn()
+	b.tick(time.Minute)
+	minutes := b.core.Minutes()
+	d.release()
+	b.tick(time.Minute)
+	b.tick(time.Minute)
+	equal(t, "the minutes", b.core.Minutes(), minutes)
 }

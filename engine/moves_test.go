@@ -14,10 +14,7 @@ import (
 func (d *unit) in(p *catalog.Project) *unit { return &unit{b: d.b, p: p, uuid: d.uuid} }
 
 func (b *bed) reserve(p *catalog.Project, seats uint64) {
-	b.edit(func(c *Core) error {
-		_, err := c.EditProject(p.ID, catalog.ProjectEdit{Shares: []catalog.Share{{Item: 1, Reserve: seats}}})
-		return err
-	})
+	b.editProject(p, catalog.ProjectEdit{Shares: []catalog.Share{{Item: 1, Reserve: seats}}})
 }
 
 func (b *bed) wantHeld(byProject ...uint64) {

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -61,4 +62,49 @@ func TestCopiesOfAServer(t *testing.T) {
 			t.Errorf("the statement of %s tells of %+v", name, s.Copies)
 		}
 	}
+}
+
+func TestCopyIsFoundOnlyByAGenuinePosition(t *testing.T) { // [LEDG-3]
+	b := newBed(t)
+	p := b.imported("1", []string{"Quota", "1000"})
+	b.batch(func() { b.core.NoteStart(1) })
+	b.tick(time.Hour)
+	other := b.fork()
+	other.batch(func() { other.core.NoteStart(2) })
+	b.tick(time.Hour)
+	b.batch(func() { b.core.NoteStart(3) })
+	b.tick(time.Hour)
+	other.tick(2 * time.Hour)
+	told := other.device(p).renew(nil)
+
+	forged := slices.Clone(told)
+	forged[len(forged)-1]++
+	b.device(p).renew(forged)
+	b.device(p).renew(b.device(p).renew(nil))
+	equal(t, "the copies after a forged and an own position", len(b.core.Copies()), 0)
+	b.device(p).renew(told)
+	equal(t, "the copies after a genuine position", len(b.core.Copies()), 1)
+}
+
+func TestOwnPositionShowsNoCopy(t *testing.T) { // [LEDG-3]
+	b := newBed(t)
+	d := b.device(b.imported("1", nil))
+	b.batch(func() { b.core.NoteStart(1) })
+	b.tick(time.Hour)
+	d.renew(d.renew(nil))
+	equal(t, "the copies", len(b.core.Copies()), 0)
+}
+
+func TestPositionFromAClockAheadShowsNoCopy(t *testing.T) { // [LEDG-3]
+	b := newBed(t)
+	d := b.device(b.imported("1", nil))
+	b.batch(func() { b.core.NoteStart(1) })
+	b.tick(12 * time.Hour)
+	told := d.renew(nil)
+	b.batch(func() { b.core.NoteStart(2) })
+	b.setBack(12 * time.Hour)
+	b.batch(func() { b.core.NoteStart(3) })
+	b.tick(13 * time.Hour)
+	d.renew(told)
+	equal(t, "the copies", len(b.core.Copies()), 0)
 }

@@ -2,11 +2,14 @@ package engine
 
 import (
 	"crypto/ed25519"
+	"crypto/rand"
+	"fmt"
 	"slices"
 	"testing"
 	"time"
 
 	"muster/engine/catalog"
+	"muster/license"
 	"muster/license/ledger"
 )
 
@@ -97,5 +100,46 @@ func TestStatementNamesUnknownDays(t *testing.T) { // [SOLD-5]
 	short.findGaps(History{})
 	if want := (ledger.Gaps{{First: today - ledger.DaysMax + 1, Last: today - 7}}); !slices.Equal(short.NotKnown, want) {
 		t.Errorf("a statement of a week does not know %v, want %v", short.NotKnown, want)
+	}
+}
+
+func TestStatementHidesTheItemsOfOtherVendors(t *testing.T) { // [LEDG-2]
+	b := newBed(t)
+	acme := b.vendor.Public().Vendor
+	p := b.imported("1", nil)
+	var err error
+	if b.vendor, err = license.GenerateKey("Other Ltd", rand.Reader); err != nil {
+		t.Fatal(err)
+	}
+	b.batch(func() { b.core.Edit.AddVendorKey(&catalog.ParsedVendorKey{Key: b.vendor.Public()}) })
+	b.imported("2", []string{"Product", "Secret"})
+	d := b.device(p)
+	d.granted(want("DBR"))
+	d.report(3)
+
+	items := b.statementFor(acme).Items
+	if len(items) != 2 || items[0].Name != "1/i1" || items[1].Name != "" || items[1].Hidden == (ledger.Hash{}) {
+		t.Fatalf("got %+v, want item 1/i1 and a hash", items)
+	}
+	if uses := items[0].Uses; len(uses) != 1 || uses[0].Project != p.ID || uses[0].Total != 3 {
+		t.Errorf("got the uses %+v, want 3 in project %s", uses, p.ID)
+	}
+}
+
+func TestStatementHasTheDaysOfEveryItem(t *testing.T) { // [LEDG-2]
+	const count = 100 // their days take several steps
+	b := newBed(t)
+	var items [][]string
+	for i := range count {
+		items = append(items, []string{"Product", fmt.Sprint("P", i)})
+	}
+	p := b.imported("1", items...)
+	for i := range count {
+		d := b.device(p)
+		d.granted(want(fmt.Sprint("P", i)))
+		d.report(1)
+	}
+	for _, item := range b.statement().Items {
+		equal(t, "the lines of item "+item.Name, len(item.Uses), 1)
 	}
 }

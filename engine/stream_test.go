@@ -370,3 +370,23 @@ func TestFirstContactInOneMessage(t *testing.T) {
 		t.Errorf("for a client that is known: type %d, want a challenge", a.Kind)
 	}
 }
+
+func TestReleaseWithAWrongTokenFreesNoSeat(t *testing.T) { // [CLI-6]
+	b := newBed(t)
+	_, d := b.fullItem(serverSeats, 1)
+	d[0].token++
+	equal(t, "the answer", d[0].release().Kind, protocol.KindNoStream)
+	equal(t, "the held seats", b.held(1), 1)
+}
+
+func TestRecordedAskMarksNoClone(t *testing.T) { // [CLI-5]
+	b := newBed(t)
+	d := b.device(b.imported("1", nil))
+	d.mustCheckIn()
+	d.report(1)
+	recorded := d.ask()
+	recorded.CheckIn.Challenge = d.sendOnce(recorded).Challenge
+	d.report(1)
+	equal(t, "the answer to an outdated challenge", d.sendOnce(recorded).Kind, protocol.KindNoStream)
+	d.report(1)
+}

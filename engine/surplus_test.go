@@ -22,26 +22,18 @@ func (b *bed) fullItem(terms []string, quota int) (*catalog.Project, []*unit) {
 	var holders []*unit
 	for i := range quota {
 		holders = append(holders, b.device(p))
-		holders[i].mustCheckIn()
+		holders[i].granted(want("DBR"))
 		b.tick(time.Second)
 	}
 	return p, holders
 }
 
 func (b *bed) reviseQuota(terms []string, quota int) {
-	next := b.licenseOf("1", slices.Concat(terms, []string{"Quota", strconv.Itoa(quota)}))
-	next.Revision = b.item(1).License.File.Revision + 1
-	b.edit(func(c *Core) error {
-		_, err := importText(c, b.sign(next), catalog.ImportTarget{})
-		return err
-	})
+	b.revise(slices.Concat(terms, []string{"Quota", strconv.Itoa(quota)}))
 }
 
 func (b *bed) capAt(p *catalog.Project, most uint64) {
-	b.edit(func(c *Core) error {
-		_, err := c.EditProject(p.ID, catalog.ProjectEdit{Shares: []catalog.Share{{Item: 1, Cap: &most}}})
-		return err
-	})
+	b.editProject(p, catalog.ProjectEdit{Shares: []catalog.Share{{Item: 1, Cap: &most}}})
 }
 
 // wantServed lets devices check in. The pattern has + for a grant, and - for a refusal.
@@ -108,12 +100,7 @@ func TestSurplusOfLargeFleet(t *testing.T) {
 	b := newBed(t)
 	b.limit(Config{DevicesMax: 2 * fleet})
 	p := b.imported("1", slices.Concat(nodeLocked, []string{"Quota", strconv.Itoa(fleet)}))
-	requests := make([]Decision, fleet)
-	for i := range requests {
-		r := protocol.Request{Kind: protocol.KindCheckIn, UUID: b.device(p).uuid, CheckIn: want("DBR")}
-		requests[i] = Decision{Request: r, Project: p.Ordinal, Generation: p.Generation, Greeted: true}
-	}
-	b.batch(func() { b.core.Decide(requests) })
+	b.crowd(p, fleet, anyDevice)
 	b.reviseQuota(nodeLocked, 3000)
 	batches := 0
 	for ; b.core.HasChores() && batches < 100; batches++ {
@@ -126,4 +113,51 @@ func TestSurplusOfLargeFleet(t *testing.T) {
 	if counts.All != fleet-3000 || batches < 10 || batches == 100 {
 		t.Errorf("%d of %d seats are surplus after %d batches", counts.All, b.held(1), batches)
 	}
+}
+
+func TestBorrowedSeatsAreTheLastToGo(t *testing.T) { // [SEAT-1]
+	b, terms := newBed(t), []string{"ChargeWay", "server", "Borrow", "14d"}
+	_, d := b.fullItem(terms, 2)
+	d[0].granted(b.borrowing(want("DBR"), aDay))
+	b.tick(time.Minute)
+	b.wantServed("+", d[1])
+	b.reviseQuota(terms, 1)
+	b.wantServed("-+", d[1], d[0])
+}
+
+func TestPreviewNamesTheSurplus(t *testing.T) { // [SEAT-1]
+	b := newBed(t)
+	_, d := b.fullItem(nodeLocked, 3)
+	smaller := *b.item(1)
+	smaller.Quota = 2
+	var got [][16]byte
+	done := b.core.FindSurplus(b.core.Rank(&smaller), func(uuid [16]byte) { got = append(got, uuid) })
+	if want := [][16]byte{d[0].uuid}; !done || !slices.Equal(got, want) {
+		t.Errorf("got %x, done %v; want the device that was silent longest, %x", got, done, want)
+	}
+}
+
+func TestSpentOveruseBudgetMakesASurplus(t *testing.T) { // [SEAT-1] [CDEV-3]
+	b := newBed(t)
+	p := b.imported("1", []string{"ChargeWay", "concurrent-device", "Quota", "1", "OveruseBudget", "1"})
+	first, second := b.device(p), b.device(p)
+	b.wantServed("++", first, second)
+	b.tick(time.Second)
+	first.report(1)
+	b.tick(time.Second)
+	second.report(1)
+	b.tick(time.Second)
+	b.wantServed("-+", first, second)
+}
+
+func TestSeatThatIsTakenAgainIsNoSurplus(t *testing.T) { // [SEAT-1]
+	b := newBed(t)
+	p, d := b.fullItem(serverSeats, 2)
+	b.capAt(p, 1)
+	b.wantServed("-+", d...)
+	b.tick(time.Hour)
+	b.wantServed("++-", d[0], d[0], d[1])
+	var surplus DeviceCounts
+	b.core.CountDevices(&DeviceFilter{Surplus: true}, 0, &surplus)
+	equal(t, "the seats over the limit", surplus.All, 0)
 }

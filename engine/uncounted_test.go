@@ -328,3 +328,43 @@ func TestOthersLackOwnUses(t *testing.T) {
 		}
 	}
 }
+
+func TestDamagedTailIsRefused(t *testing.T) { // [HA-10]
+	b := newBed(t)
+	b.device(b.imported("1", nil)).mustCheckIn()
+	for name, damaged := range damagedEntries(b.journal[len(b.journal)-1].body) {
+		if err := new(Uncounted).AddTail(b.core, slices.Values([][]byte{damaged})); err == nil {
+			t.Errorf("an entry with %s was read", name)
+		}
+	}
+	if err := new(LastChange).UnmarshalText([]byte("00ff")); err == nil {
+		t.Error("a last change of 2 bytes was read")
+	}
+}
+
+func TestExportWithoutATimeCoversTheLateReports(t *testing.T) { // [HA-10]
+	b := newBed(t)
+	p := b.imported("1", nil)
+	b.device(p).mustCheckIn()
+	b.tick(LateSeconds*time.Second + aDay)
+	b.device(p).mustCheckIn()
+	equal(t, "the last changes", len(b.core.Uncounted(0).Last), 1)
+}
+
+func TestLastChangesAreMergedOnce(t *testing.T) { // [HA-10]
+	b := newBed(t)
+	d := b.device(b.imported("1", []string{"Quota", "100000"}))
+	d.mustCheckIn()
+	b.tick(time.Minute)
+	main, standby := b.fork(), b.fork()
+	standby.edit(func(c *Core) error { return c.Separate(nil, nil) })
+	d.reports(main, 4)
+	d.again(standby, d.reports(main, 10))
+	file := main.core.Uncounted(b.now.Unix())
+	standby.batch(func() {
+		standby.core.MergeLast(file.Last)
+		standby.core.MergeLast(file.Last) // the import was interrupted, and is repeated
+		standby.core.Merge(file.Counts)
+	})
+	equal(t, "the uses", standby.uses(1), 14)
+}

@@ -140,3 +140,34 @@ func TestUserOfAnotherOrganizationIsRefused(t *testing.T) { // [USER-1] [CLI-10]
 	w.uuid = protocol.UserUUID("2002", "anna")
 	w.gets(protocol.ProjectOfOther)
 }
+
+func TestOldestMachinesStayAfterALowerLimit(t *testing.T) { // [USER-1]
+	b := newBed(t)
+	p := b.imported("1", namedUsers("MachinesPerUser", "2"))
+	desk, laptop := b.user(p, "anna", 1), b.user(p, "anna", 2)
+	desk.gets(protocol.OK)
+	laptop.gets(protocol.OK)
+	b.revise(namedUsers("MachinesPerUser", "1"))
+	laptop.gets(protocol.TooManyMachines)
+	desk.gets(protocol.OK)
+}
+
+func TestResentCheckInOfAUserGetsItsGrant(t *testing.T) { // [USER-1] [CLI-3]
+	b := newBed(t)
+	desk := b.user(b.imported("1", namedUsers()), "anna", 1)
+	desk.gets(protocol.OK)
+	r := desk.request(protocol.KindCheckIn)
+	desk.send(r)
+	equal(t, "the second answer", desk.send(r).Kind, protocol.KindGranted)
+}
+
+func TestReleaseOfAUserLeavesScansToTheOtherMachines(t *testing.T) { // [USER-1] [SOLD-4]
+	b := newBed(t)
+	p := b.imported("1", nil)
+	desk, laptop := b.user(p, "anna", 1), b.user(p, "anna", 2)
+	desk.gets(protocol.OK)
+	laptop.gets(protocol.OK)
+	laptop.leaves(1)
+	b.revise([]string{"Quota", "200"})
+	equal(t, "the answer to the desk's report", desk.send(desk.reportRequest(1)).Kind, protocol.KindNoStream)
+}

@@ -83,3 +83,33 @@ func TestWithdrawsAfterManyOthers(t *testing.T) {
 		t.Errorf("%d records, the newest of %d, want %d and %d", len(list), list[0].Time, ringRecords, b.now.Unix())
 	}
 }
+
+func TestRejectionWithoutReportsSaysWhatStaysCharged(t *testing.T) { // [SCAN-3]
+	b := newBed(t)
+	d := b.device(b.imported("1", nil))
+	d.mustCheckIn()
+	d.report(7)
+	b.tick(time.Hour)
+	b.wantRefusal("7 uses of the device stay charged", func(c *Core) error {
+		_, err := c.Withdraw(Withdrawal{UUID: d.uuid, From: b.now.Unix() - 60, To: b.now.Unix()})
+		return err
+	})
+}
+
+func TestUpgradedClusterRejectsAReportOfManySlots(t *testing.T) { // [SCAN-3] [HA-7]
+	b := newBed(t)
+	b.core.InEpoch(Epoch{})
+	b.core.Agree(license.Today, b.now.Unix())
+	d := b.device(b.imported("1", withCeiling))
+	d.mustCheckIn()
+	d.report(101)
+	b.tick(time.Hour)
+	r := d.reportRequest(90)
+	r.Lines = append(r.Lines, protocol.Line{Slot: b.slot() - 1, Count: 90})
+	d.send(r)
+	b.edit(func(c *Core) error {
+		_, err := c.Withdraw(Withdrawal{UUID: d.uuid, From: b.now.Unix(), To: b.now.Unix() + 1})
+		return err
+	})
+	equal(t, "the rejected uses", b.item(1).Usage.Withdrawn.Load(), 180)
+}
