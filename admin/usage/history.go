@@ -47,11 +47,7 @@ func dayText(day uint32) string {
 
 // gaps are the unknown intervals from first to last.
 func (t *timeline) gaps(m engine.Measure, g engine.Grain, first, last uint32) []engine.Gap {
-	first, last = max(first, g.At(t.beginning)), min(last, g.At(t.now))
-	if first > last {
-		return nil
-	}
-	return t.history.Gaps(m, g, first, last)
+	return t.history.Gaps(m, g, max(first, g.At(t.beginning)), min(last, g.At(t.now)))
 }
 
 // recordsFrom is the first day with all records of some kinds. It is 0 if none are missing since the day first.

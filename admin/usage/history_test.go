@@ -16,16 +16,20 @@ type lostDays struct {
 }
 
 func (h lostDays) Gaps(_ engine.Measure, _ engine.Grain, first, last uint32) []engine.Gap {
-	if first > h.gap.Last || last < h.gap.First {
+	first, last = max(first, h.gap.First), min(last, h.gap.Last)
+	if first > last {
 		return nil
 	}
-	return []engine.Gap{{First: max(first, h.gap.First), Last: min(last, h.gap.Last)}}
+	return []engine.Gap{{First: first, Last: last}}
 }
 
 func TestNoAdviceFromGaps(t *testing.T) { // [SOLD-5]
 	b := newServer(t)
 	today := dayAt(b.Time)
-	for ago, want := range map[uint32]string{10: "the use before 14 Nov 2026 is not known", 40: "used up on 3 Mar 2027"} {
+	for ago, want := range map[uint32]string{
+		10: "the use before 14 Nov 2026 is not known",
+		40: "used up on 3 Mar 2027",
+	} {
 		uses := slices.Repeat([]uint64{1}, 100)
 		clear(uses[50 : 101-ago])
 		history := lostDays{gap: engine.Gap{First: today - 50, Last: today - ago}}
