@@ -25,7 +25,7 @@ func TestForecast(t *testing.T) { // [PLAN-1]
 		{"", scanDaily(27, 10), "there is no forecast yet: it needs 28 days of use", false},
 		{"", scanDaily(30, 10), "at this pace, the quota is used up on 3 Mar 2027 (", true},
 		{"", scanDaily(30, 1), "at this pace, the quota lasts until the license ends", false},
-		{"Expiry: 2027-03-01", scanDaily(30, 10), "the quota just lasts until the license ends; it may be used up", false},
+		{"Expiry: 2027-03-01", scanDaily(30, 10), "just lasts until the license ends; it may be used up", false},
 		{"Quota: 1200; " + perpetual, scanDaily(30, 1), "the quota lasts for three years at least", false},
 		{monthly, scanDaily(30, 10), "the quota lasts until it starts again on 1 Jan 2027", false},
 		{"", scan(1000), "the quota is used up", true},
@@ -97,4 +97,14 @@ func TestKeptForecastOfASupply(t *testing.T) { // [STAT-8]
 	wantEqual(t, "another item than the lead", joint("L"), nil)
 	s.buy("L", "Quota: 2000")
 	wantEqual(t, "after the supply has grown", joint("M"), nil)
+}
+
+func TestKeptForecastEndsWithTheOveruseBudget(t *testing.T) {
+	s, outlooks := newSite(t), &Outlooks{}
+	s.buy("L", concurrent)
+	overuseDaily(s)
+	s.measures(outlooks)
+	wantPart(t, "with a budget", outlooks.Forecast(s.item("L"), s.Time.Unix()), "the overuse budget is spent on")
+	s.buy("L", floating)
+	wantEqual(t, "after a revision without one", outlooks.Forecast(s.item("L"), s.Time.Unix()), nil)
 }

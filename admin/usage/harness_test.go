@@ -218,6 +218,8 @@ func (d *device) checkIn() (granted bool) {
 	return answer.Kind == protocol.KindGranted
 }
 
+func (d *device) release() { d.send(protocol.KindRelease, nil) }
+
 // use checks in, and reports so many uses if it is served.
 func (d *device) use(n uint32) { d.useModule(0, n) }
 

@@ -3,8 +3,6 @@ package usage
 import (
 	"testing"
 	"time"
-
-	"muster/protocol"
 )
 
 func (s *site) quotaNeeded(id string) (needed *QuotaNeeded) {
@@ -32,11 +30,18 @@ func TestQuotaNeeded(t *testing.T) { // [PLAN-2]
 func TestDevicesThatTakeTurnsNeedOneSeat(t *testing.T) { // [STAT-7]
 	s := newSite(t)
 	s.buy("L", floating)
-	for n := range 3 {
-		s.device(n).use(1)
-		s.device(n).send(protocol.KindRelease, nil)
+	s.work(2)
+	s.device(1).release()
+	s.device(2).release()
+	for range 40 {
+		s.pass(3 * time.Minute)
+		for _, d := range []*device{s.device(1), s.device(2)} {
+			d.use(1)
+			d.release()
+		}
 	}
-	wantEqual(t, "seats", s.quotaNeeded("L").Steps[0].Quota, 1)
+	wantEqual(t, "text", s.quotaNeeded("L").Text,
+		"2 would have been enough for all; with 1, more were needed for 3 minutes")
 }
 
 func TestQuotaNeededNamesTheOtherItemsOfThePool(t *testing.T) { // [STAT-8]
@@ -55,7 +60,9 @@ func TestQuotaNeededNamesTheOtherItemsOfThePool(t *testing.T) { // [STAT-8]
 }
 
 func TestMinutesText(t *testing.T) {
-	for minutes, want := range map[int]string{119: "119 minutes", 150: "3 hours", 47 * 60: "47 hours", 60 * 60: "3 days"} {
+	for minutes, want := range map[int]string{
+		119: "119 minutes", 150: "3 hours", 47 * 60: "47 hours", 60 * 60: "3 days",
+	} {
 		wantEqual(t, "text", minutesText(minutes), want)
 	}
 }

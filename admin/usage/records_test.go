@@ -58,7 +58,8 @@ func TestDisputedReports(t *testing.T) { // [SCAN-3]
 	s.device(2).use(10)
 	var list RecordList
 	s.read(func(r *Reader) { list = r.Disputed(s.item("L")) })
-	if len(list.Records) != 1 || list.Records[0].Count != 5 || list.Records[0].State != "disputed" || list.Unlisted != 20 {
-		t.Errorf("got %+v, want a record of 5 disputed scans, and 20 without a record", list)
+	if got := list.Records; len(got) != 1 || got[0].Count != 5 || got[0].State != "disputed" {
+		t.Errorf("got %+v, want one record of 5 disputed scans", got)
 	}
+	wantEqual(t, "disputed scans without a record", list.Unlisted, 20)
 }

@@ -96,6 +96,18 @@ func TestLostRecordsMatterOnlyBeforeTheUpgrade(t *testing.T) { // [SOLD-5]
 	wantEqual(t, "a week later", s.allRefused().KnownFrom, "")
 }
 
+func TestUpgradeAtMidnightLeavesTheWholeDayKnown(t *testing.T) { // [SOLD-5]
+	s := newSite(t)
+	s.pass(12 * time.Hour)
+	s.beforeUpgrade(func() {
+		s.buy("L", seats)
+		s.work(1)
+	})
+	s.denyHandshakes(1100)
+	s.passDays(engine.RefusalDays - 1)
+	wantEqual(t, "known from", s.allRefused().KnownFrom, "")
+}
+
 func TestContactShowsThatADeviceWasServedIfRecordsAreLost(t *testing.T) { // [SOLD-5]
 	s := newSite(t)
 	s.beforeUpgrade(func() {

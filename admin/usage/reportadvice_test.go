@@ -18,11 +18,12 @@ func TestAdviceForOneItem(t *testing.T) { // [STAT-7]
 			"the rest is set aside for devices: wait for their reports, or ask the vendor for a larger quota"},
 		"a fast start": {"", scanDaily(14, 10),
 			"at the pace of the first weeks, the quota will be used up before the license ends: plan to order more"},
-		"scans that run out":    {"", scanDaily(30, 10), "order more before it is used up"},
-		"seats that run out":    {seats + "; Quota: 100", grow(60), "order more before it is used up"},
-		"just enough seats":     {seats, work(2), "nothing to do"},
-		"too few seats":         {seats, work(5), "3 devices found no room: " + freeOrOrder},
-		"seats on tolerance":    {seats + "; Tolerance: 50", work(3), "3 were needed in the last 30 days: " + freeOrOrder},
+		"scans that run out": {"", scanDaily(30, 10), "order more before it is used up"},
+		"seats that run out": {seats + "; Quota: 100", grow(60), "order more before it is used up"},
+		"just enough seats":  {seats, work(2), "nothing to do"},
+		"too few seats":      {seats, work(5), "3 devices found no room: " + freeOrOrder},
+		"seats on tolerance": {seats + "; Tolerance: 50", work(3),
+			"3 were needed in the last 30 days: " + freeOrOrder},
 		"70 % of the seats":     {seats + "; Quota: 10", work(7), "nothing to do"},
 		"seats that nobody has": {seats + "; Quota: 10", idle, "nothing to do"},
 		"spare seats": {seats + "; Quota: 10", work(6),
@@ -127,7 +128,8 @@ func TestAdviceAfterAnUpgrade(t *testing.T) { // [STAT-5]
 		s.work(3)
 	})
 	wantEqual(t, "refusals before it", s.row("term", "L").Advice,
-		"devices found no room before 24 Nov 2026, but it is not known whether on this item: ask its users before you order")
+		"devices found no room before 24 Nov 2026, but it is not known whether on this item: "+
+			"ask its users before you order")
 	s.work(3)
 	wantEqual(t, "refusals after it", s.row("term", "L").Advice, "at least 1 device found no room: "+freeOrOrder)
 }

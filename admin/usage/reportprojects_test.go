@@ -28,3 +28,20 @@ func TestProjectsAreReadOnlyOnRequest(t *testing.T) {
 	s.device(1).use(7)
 	wantEqual(t, "rows", table(s.reportOf("2026-11", false, s.item("L")).ProjectRows), "L/a||scan||All projects|7")
 }
+
+func TestReportSaysWhenItLeavesProjectsOut(t *testing.T) { // [STAT-5]
+	s := newSite(t)
+	s.buy("L")
+	s.buyFor("shop", "M")
+	s.device(1).use(7)
+	s.deviceIn("shop", 1).use(5)
+	term, err := ParsePeriod("term", s.Time.Unix())
+	s.must(err)
+	rows := reportRows{report: &Report{}, Period: term, byProject: true, pairs: projectPairsMax - 1}
+	s.read(func(r *Reader) {
+		rows.read(r, s.item("L"))
+		rows.read(r, s.item("M"))
+	})
+	wantEqual(t, "rows", table(rows.report.ProjectRows), "L/a||scan|acme-lab|lab|7\nM/a||scan||All projects|5")
+	wantEqual(t, "projects left out", rows.report.ProjectsLeftOut, true)
+}

@@ -33,6 +33,16 @@ func TestNoUseBeforeAnItemStarts(t *testing.T) {
 	wantEqual(t, "rows in October", len(s.report("2026-10").Items), 0)
 }
 
+func TestTermBeginsWithTheCurrentStartOfAnItem(t *testing.T) {
+	s := newSite(t)
+	s.buy("L", floating)
+	s.work(2)
+	s.passDays(10)
+	s.buy("L", floating, "Start: 2026-12-01")
+	s.work(1)
+	wantEqual(t, "the most in use", s.row("term", "L").Used, 1)
+}
+
 func TestUsedIsWhatCountsAgainstTheQuota(t *testing.T) { // [SOLD-3], [SCAN-4]
 	s := newSite(t)
 	s.buy("L")

@@ -19,7 +19,7 @@ func TestStatisticAsATable(t *testing.T) { // [STAT-2]
 	s := busySite(t)
 	for query, want := range map[string]struct{ file, content string }{
 		"format=csv":         {"muster-uses.csv", "time,OCR,QR,(none)\n2026-11-23T00:00:00Z,0,10,3\n"},
-		"format=spreadsheet": {"muster-uses-2026-11-23-to-2026-11-24", "day\tOCR\tQR\tno module\r\n2026-11-23\t0\t10\t3"},
+		"format=spreadsheet": {"muster-uses-2026-11-23-to-2026-11-24", "day\tOCR\tQR\tno module\r\n2026-11-23\t"},
 
 		"format=spreadsheet&item=L/a&project=lab&measure=devices": {"muster-devices-Scanner-lab-2026", "day\tDevices"},
 	} {

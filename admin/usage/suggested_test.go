@@ -73,3 +73,14 @@ func TestSuggestedQuotaCoversTheCurrentMonth(t *testing.T) { // [PER-1]
 	s.device(1).use(500)
 	wantEqual(t, "after 620 scans in December", s.row("term", "L").Suggested, 620)
 }
+
+func TestScansOfEarlierYearsAreNotSuggestedAgain(t *testing.T) {
+	s := newSite(t)
+	s.buy("L", "Quota: 100000", perpetual)
+	s.device(1).use(50_000)
+	s.passDays(800)
+	s.scanDaily(100, 10)
+	if got := s.row("term", "L").Suggested; got < 3650 || got > 4000 {
+		t.Errorf("%d scans are suggested at 10 a day, want 3,650 to 4,000", got)
+	}
+}

@@ -43,3 +43,13 @@ func TestUsesOfADeviceLicenseCountInTheirOwnPeriod(t *testing.T) { // [PER-1], [
 	wantEqual(t, "in November", s.usedIn(s.Time), 0)
 	wantEqual(t, "in December", s.usedIn(december), 40)
 }
+
+func TestSeatsInUseAreFoundAfterTheClockWasSetBack(t *testing.T) {
+	s := newSite(t)
+	s.buy("L", floating)
+	s.passDays(-60)
+	s.do(func(c *engine.Core) error { return c.SetBack(s.Time.UnixNano()) })
+	s.work(2)
+	s.passDays(45)
+	wantEqual(t, "the most in use in September", s.row("2026-09", "L").Used, 2)
+}

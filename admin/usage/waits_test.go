@@ -3,8 +3,6 @@ package usage
 import (
 	"testing"
 	"time"
-
-	"muster/protocol"
 )
 
 func TestWaitsForASeat(t *testing.T) { // [WAIT-1]
@@ -19,7 +17,7 @@ func TestWaitsForASeat(t *testing.T) { // [WAIT-1]
 	}
 
 	wantEqual(t, "place in the queue", s.lastRefused().QueuePosition, 1)
-	holder.send(protocol.KindRelease, nil)
+	holder.release()
 	waiter.checkIn()
 
 	report := s.report("2026-11")
