@@ -177,12 +177,12 @@ func TestSharesOfAProject(t *testing.T) { // [PRJ-7]
 		cap      uint64
 		shares   int
 	}{
-		"other edits keep them":          {ProjectEdit{Name: new("Lab")}, unchanged, 8, 1},
-		"a new reserve replaces the old": {ProjectEdit{Shares: []Share{{1, 6, nil}}}, "[{2 4} {1 6}]", math.MaxUint64, 1},
-		"a cap reserves nothing":         {ProjectEdit{Shares: []Share{{1, 0, new(uint64(0))}}}, "[{2 4}]", 0, 1},
-		"an empty share is dropped":      {ProjectEdit{Shares: []Share{{Item: 1}}}, "[{2 4}]", math.MaxUint64, 0},
-		"an empty list removes them":     {ProjectEdit{Shares: []Share{}}, "[{2 4}]", math.MaxUint64, 0},
-		"they leave with their item":     {ProjectEdit{Items: []uint32{}}, "[{2 4}]", math.MaxUint64, 0},
+		"other edits keep them":      {ProjectEdit{Name: new("Lab")}, unchanged, 8, 1},
+		"a reserve replaces the old": {ProjectEdit{Shares: []Share{{1, 6, nil}}}, "[{2 4} {1 6}]", math.MaxUint64, 1},
+		"a cap reserves nothing":     {ProjectEdit{Shares: []Share{{1, 0, new(uint64(0))}}}, "[{2 4}]", 0, 1},
+		"an empty share is dropped":  {ProjectEdit{Shares: []Share{{Item: 1}}}, "[{2 4}]", math.MaxUint64, 0},
+		"an empty list removes them": {ProjectEdit{Shares: []Share{}}, "[{2 4}]", math.MaxUint64, 0},
+		"they leave with their item": {ProjectEdit{Items: []uint32{}}, "[{2 4}]", math.MaxUint64, 0},
 	} {
 		s := newServer(t)
 		id := s.buy("L", "")

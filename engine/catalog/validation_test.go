@@ -7,7 +7,11 @@ import (
 )
 
 func TestValidationFields(t *testing.T) { // [PRJ-5]
-	all := Validation{Domains: []string{"shop.example.com", "*.example.org"}, Applications: []string{"com.acme.app"}, Processes: []string{"reader.exe"}}
+	all := Validation{
+		Domains:      []string{"shop.example.com", "*.example.org"},
+		Applications: []string{"com.acme.app"},
+		Processes:    []string{"reader.exe"},
+	}
 	onlyMobile := Validation{Applications: []string{"com.acme.app"}}
 	rows := []struct {
 		v                 Validation
@@ -43,7 +47,9 @@ func TestValidationFields(t *testing.T) { // [PRJ-5]
 // A probe without a value passes if some value would.
 func TestValidationOfProbes(t *testing.T) {
 	v := Validation{Domains: []string{"shop.example.com"}}
-	for deployment, want := range map[string]protocol.Code{"": protocol.OK, "browser": protocol.OK, "desktop": protocol.ValidationMismatch} {
+	for deployment, want := range map[string]protocol.Code{
+		"": protocol.OK, "browser": protocol.OK, "desktop": protocol.ValidationMismatch,
+	} {
 		if got := v.Admits(&protocol.CheckIn{Partial: true, Deployment: []byte(deployment)}); got != want {
 			t.Errorf("%q: %v, want %v", deployment, got, want)
 		}
