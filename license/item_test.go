@@ -350,3 +350,13 @@ func TestBorrowedSeatLastsToTheEndOfItsLastDay(t *testing.T) {
 		}
 	}
 }
+
+// [OWN-1]
+func TestUpdatesCoverReleasesUpToTheirLastDay(t *testing.T) {
+	it := itemWith(t, "device-yearly; UpdatesUntil: 2027-12-31")
+	for released, want := range map[string]bool{"1970-01-01": true, "2027-12-31": true, "2028-01-01": false} {
+		if got := it.CoversRelease(uint32(dayOf(t, released) / day)); got != want {
+			t.Errorf("a release of %s: CoversRelease is %t, want %t", released, got, want)
+		}
+	}
+}
