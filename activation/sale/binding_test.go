@@ -1,6 +1,7 @@
 package sale
 
 import (
+	"encoding/json"
 	"fmt"
 	"slices"
 	"testing"
@@ -71,6 +72,15 @@ func TestNearlyKnownServerMayBeMistyped(t *testing.T) {
 		}
 		if len(b.Warnings) != want {
 			t.Errorf("%s: got the warnings %q, want %d", to, b.Warnings, want)
+		}
+	}
+}
+
+func TestServersAreAListOrAText(t *testing.T) {
+	for text, want := range map[string]Servers{`["a", "b"]`: "a\nb", `"a and b"`: "a and b"} {
+		var got Servers
+		if err := json.Unmarshal([]byte(text), &got); err != nil || got != want {
+			t.Errorf("%s: got %q, %v; want %q", text, got, err, want)
 		}
 	}
 }

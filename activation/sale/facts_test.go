@@ -53,3 +53,13 @@ func TestSecondRefundDoesNotKeepALicenseRevoked(t *testing.T) {
 	e := s.pay("12-04", "basic", "2027-02-28")
 	s.want("after a new payment", spaced(e.State, termsOf(e.Items, "Expiry", "Revoked")), "active app 2027-02-28")
 }
+
+// [SALE-2]
+func TestFactsReachTheCustomersOwnServer(t *testing.T) {
+	s := newShop(t)
+	e := s.activate(s.sell(ownServers+`, "order": "1"`), serverA)
+	s.pay("12-30", "monthly", "2027-06-30")
+	s.want("the file after a payment", termsOfFile(s.file(e), "Expiry", "Revoked"), "app 2027-06-30")
+	do(s, s.TakeFacts, facts(1, "12-31", `"template": "monthly", "state": "refunded"`))
+	s.want("the file after a refund", termsOfFile(s.file(e), "Expiry", "Revoked"), "app 2027-06-30 true")
+}

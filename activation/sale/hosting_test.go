@@ -99,3 +99,21 @@ func TestStaffLearnThatASaleHasStoppedTheSigner(t *testing.T) {
 	s.sell(`"template": "trial"`)
 	s.want("after the last one", s.mails(Entitlement{}), "signer.stopped staff")
 }
+
+// [HOST-4]
+func TestKeyIsReadyOnceTheHostHasItsPassword(t *testing.T) {
+	for _, c := range []struct {
+		name  string
+		state HostState
+		want  bool
+	}{
+		{"before the first file", HostState{}, false},
+		{"a new password is due", HostState{Arrived: 1, KeyFrom: 1, NewKey: true}, false},
+		{"its file is on the way", HostState{Arrived: 1, KeyFrom: 2}, false},
+		{"its file has arrived", HostState{Arrived: 2, KeyFrom: 2}, true},
+	} {
+		if got := c.state.HasKey(); got != c.want {
+			t.Errorf("%s: HasKey is %t, want %t", c.name, got, c.want)
+		}
+	}
+}

@@ -54,7 +54,11 @@ func TestRetrySellsNothingBesideACorrectedArticle(t *testing.T) {
 	noteRefused(s, s.TakeFacts, s.NoteRefusedFacts, facts(1, "12-01", paidGold+`, "line": ""`))
 	do(s, s.TakeFacts, facts(1, "12-01", paidGold+`, "line": "", "template": "basic"`))
 	do(s, s.PutTemplate, article("gold", testArticles["basic"]))
-	wantRefusal(t, "the retry", s.retry(), "the order has a license of another one")
+	refusal := s.retry()
+	wantRefusal(t, "the retry", refusal, "the order has a license of another one")
+	id := s.undelivered()[0].ID
+	s.write(func(tx *store.Tx) error { return NoteRetry(tx, id, refusal) })
+	s.want("the reason in the list", s.undelivered()[0].Reason, ProblemOf(refusal).Detail)
 }
 
 func TestStoppedLicenseIsUndeliveredOnlyAfterANewPayment(t *testing.T) {

@@ -3,6 +3,7 @@ package sale
 import (
 	"strconv"
 	"testing"
+	"time"
 
 	"muster/activation/store"
 )
@@ -34,4 +35,15 @@ func TestTrialRequestsAreLimitedFor24Hours(t *testing.T) {
 		wantRefusal(t, spaced("request", c.limit+1), c.request("more"), c.want)
 	}
 	s.want("mails to the staff", s.mails(Entitlement{}), "server.warning staff")
+}
+
+func TestTrialRequestsAreKeptOnlyWhileTheyCount(t *testing.T) {
+	s := newShop(t)
+	offer, now := s.offer(12), s.now
+	for _, hours := range []time.Duration{-25, -23, 25} { // the last one by a wrong clock
+		s.now = now.Add(hours * time.Hour)
+		s.must(s.requestTrial(offer, "maria", "home"))
+	}
+	s.write(func(tx *store.Tx) error { return ForgetTrialRequests(tx, now.Unix()) })
+	s.want("their ages in hours", s.column("SELECT (? - at) / 3600 FROM trial_requests", now.Unix()), "23")
 }

@@ -64,3 +64,17 @@ func TestDismissedOrderReturnsOnlyWithAnotherRequest(t *testing.T) {
 	s.shopFails("1", "no buyer")
 	s.want("after another failure", s.undeliveredNames(), "order 1")
 }
+
+func TestDismissalIsRememberedFor90Days(t *testing.T) {
+	s := newShop(t)
+	s.shopFails("1", "no such article")
+	s.write(s.dismissing(s.undelivered()[0]))
+	for _, c := range []struct {
+		days int64
+		want string
+	}{{90, ""}, {91, "order 1"}} {
+		s.write(func(tx *store.Tx) error { return ForgetDismissed(tx, s.Unix()+c.days*day) })
+		s.shopFails("1", "no such article")
+		s.want(spaced("the same failure after", c.days, "days"), s.undeliveredNames(), c.want)
+	}
+}

@@ -82,3 +82,14 @@ func TestStandingOfALicense(t *testing.T) {
 		}
 	}
 }
+
+func TestFloatingSeatIsNotForOnePerson(t *testing.T) {
+	for _, c := range []struct {
+		way, quota string
+		want       bool
+	}{{"device-yearly", "1", true}, {"device-yearly", "2", false}, {"concurrent-device", "1", false}} {
+		if got := hostedFor2027(signer.Terms{"ChargeWay": c.way, "Quota": c.quota}).IsForOneSeat(); got != c.want {
+			t.Errorf("%s of %s: IsForOneSeat is %t, want %t", c.quota, c.way, got, c.want)
+		}
+	}
+}
