@@ -64,3 +64,34 @@ func TestWholeCheckpointHasUnchangedDataToo(t *testing.T) {
 	equal(t, "the objects", len(whole.Objects), len(first.Objects))
 	equal(t, "the pages", len(b.pages), pages)
 }
+
+func TestFollowerSeesSeatsEndAndPeriodsBegin(t *testing.T) { // [HA-1] [PER-1]
+	b := newBed(t)
+	p := b.imported("1", serverSeats, []string{"Product", "DCV", "Every", "month"})
+	b.device(p).granted(want("DBR"))
+	scanner := b.device(p)
+	scanner.granted(want("DCV"))
+	scanner.report(7)
+	follower, known := b.fork(), len(b.journal)
+	follower.core.StopLeading()
+	b.tick(10 * aDay)
+	scanner.report(2)
+	for _, e := range b.journal[known:] {
+		if err := follower.core.Replay(e.index, e.time, e.body); err != nil {
+			t.Fatal(err)
+		}
+		follower.core.Publish()
+	}
+	equal(t, "the held seats", follower.held(1), 0)
+	equal(t, "the uses of the month", follower.uses(2), 2)
+}
+
+func TestNodesNoteNoStarts(t *testing.T) { // [LEDG-3]
+	b := newBed(t)
+	b.imported("1", nil)
+	b.tick(0)
+	b.core.InEpoch(Epoch{})
+	entries := len(b.journal)
+	b.batch(func() { b.core.NoteStart(1) })
+	equal(t, "the entries", len(b.journal), entries)
+}

@@ -174,3 +174,33 @@ func TestCreditChargedByAWrongClockIsSetAsideAgain(t *testing.T) { // [SCAN-4]
 		})
 	}
 }
+
+func TestGrantsOfOlderSDKsAreCountedAsUnlimited(t *testing.T) { // [SCAN-4]
+	b := newBed(t)
+	p := b.imported("1", withCredit)
+	b.device(p).granted(wantWith(protocol.TermCredit))
+	b.device(p).granted(want("DBR"))
+	equal(t, "the grants without a limit", b.item(1).Usage.Unlimited.Load(), 1)
+}
+
+func TestReportMovesACreditIntoTheNewPeriod(t *testing.T) { // [SCAN-4] [PER-1]
+	b := newBed(t)
+	d := b.device(b.imported("1", []string{"Credit", "10", "Every", "month", "OfflineFor", "30d"}))
+	d.granted(wantWith(protocol.TermCredit | protocol.TermExtended))
+	b.tick(10 * aDay) // into December
+	d.report(3)
+	b.wantCredits(1, 10, 0)
+	equal(t, "the uses of December", b.uses(1), 3)
+}
+
+func TestDroppedCreditGivesNoRoom(t *testing.T) { // [SCAN-4]
+	b := newBed(t)
+	p := b.imported("1", withCredit)
+	holder := b.device(p)
+	holder.granted(wantWith(protocol.TermCredit))
+	b.revise([]string{"Quota", "10", "Tolerance", "0"})
+	holder.refused(wantWith(protocol.TermCredit), protocol.LimitExceeded)
+	if a := holder.send(holder.reportRequest(1)); a.Limited {
+		t.Errorf("a report is told of a credit of %d", a.Credit)
+	}
+}

@@ -103,3 +103,14 @@ func TestHolderIsListedOnceWithItsFirstDay(t *testing.T) {
 		t.Errorf("got %+v, want one holder, seen first on %v and last on %v", got, start, b.now)
 	}
 }
+
+func TestFirstApplicationIsFoundAfterARestart(t *testing.T) { // [CLI-9]
+	b := newBed(t)
+	p, d := b.fullItem(nodeLocked, 1)
+	d[0].in(p).mustCheckIn()
+	b.recover()
+	equal(t, "the streams", len(d[0].view().Streams), 2)
+	var counts DeviceCounts
+	b.core.CountDevices(&DeviceFilter{}, 0, &counts)
+	equal(t, "the devices", counts, DeviceCounts{All: 1, Held: 1})
+}

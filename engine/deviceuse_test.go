@@ -88,3 +88,43 @@ func TestCountingWaitsForAllNodes(t *testing.T) { // [HA-7]
 		}
 	}
 }
+
+// useToday is a device's use of an item.
+func (d *unit) useToday(item uint32) DeviceUse {
+	list, _ := d.b.core.DeviceUses(DayPeriod(d.b.core.day()), &d.uuid, 0)
+	list = append(list, d.b.core.CurrentWaits(DayPeriod(d.b.core.day()), &d.uuid)...)
+	sum := DeviceUse{}
+	for _, u := range list {
+		if u.Item == item {
+			sum.Uses, sum.Disputed = sum.Uses+u.Uses, sum.Disputed+u.Disputed
+			sum.HeldSeconds, sum.WaitedSeconds = sum.HeldSeconds+u.HeldSeconds, sum.WaitedSeconds+u.WaitedSeconds
+		}
+	}
+	return sum
+}
+
+func TestAcceptedDisputeIsChargedToItsDevice(t *testing.T) { // [STAT-6] [SCAN-3]
+	b := newBed(t)
+	d := b.device(b.imported("1", withCeiling, []string{"Product", "DCV", "SlotCeiling", "10"}))
+	d.granted(want("DCV"))
+	d.report(15)
+	d.mustCheckIn()
+	d.report(130)
+	b.settle(true)
+	b.recover()
+	equal(t, "the decided item", d.useToday(1), DeviceUse{Uses: 130})
+	equal(t, "the other item", d.useToday(2), DeviceUse{Uses: 10, Disputed: 5})
+}
+
+func TestSeatTimeAndWaitingTimeAreCountedByDevice(t *testing.T) { // [STAT-6]
+	b := newBed(t)
+	p := b.imported("1", []string{"ChargeWay", "server", "Quota", "1"}, []string{"Product", "DCV"})
+	holder, waiter := b.device(p), b.device(p)
+	holder.granted(want("DCV"))
+	holder.mustCheckIn()
+	waiter.queue(want("DBR"))
+	b.tick(3 * time.Second)
+	equal(t, "the seat", holder.useToday(1), DeviceUse{HeldSeconds: 3})
+	equal(t, "the holder's scans", holder.useToday(2), DeviceUse{})
+	equal(t, "the waiter", waiter.useToday(1), DeviceUse{WaitedSeconds: 3})
+}

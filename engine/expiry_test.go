@@ -13,6 +13,10 @@ func TestExpiriesAgainstAList(t *testing.T) {
 		now := uint32(1_700_000_000)
 		x.advance(now)
 		var ends []uint32
+		for range seed % 2 * 2 * fewSeats { // enough for a ring
+			ends = append(ends, now+1+r.Uint32N(2000))
+			x.add(ends[len(ends)-1], 1)
+		}
 		for range 3000 {
 			switch r.IntN(6) {
 			case 0:

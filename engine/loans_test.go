@@ -89,3 +89,35 @@ func TestBorrowedSeatCanBeFreedAfterItsDeviceLicense(t *testing.T) { // [BORROW-
 	b.freeSeatOf(d)
 	equal(t, "the held seats", b.held(1), 0)
 }
+
+func TestBorrowingKeepsTheMachineOfADeviceLicense(t *testing.T) { // [ALONE-4]
+	b := newBed(t)
+	d := b.device(b.imported("1", []string{"ChargeWay", "server", "Borrow", "14d"}))
+	d.granted(want("DBR"))
+	code := license.DeviceCode{Client: d.uuid, Machine: wantOn(1).Machine}
+	b.issue(DeviceLicense{Code: code})
+	d.granted(b.borrowing(want("DBR"), aDay))
+	equal(t, "the machine of a renewal", b.issue(DeviceLicense{Code: code}).Code.Machine, code.Machine)
+
+	b.tick(2 * aDay)
+	equal(t, "the end of the loan after its day", d.view().Seats[0].Borrowed, 0)
+}
+
+func TestLoansMoveWithinTheQuota(t *testing.T) { // [SEAT-6] [BORROW-1]
+	b := newBed(t)
+	office := b.imported("1", []string{"ChargeWay", "concurrent-device", "Quota", "2", "Borrow", "14d"})
+	lab, d := b.second(office), b.device(office)
+	d.granted(b.borrowing(want("DBR"), aDay))
+	b.device(lab).granted(b.borrowing(want("DBR"), aDay))
+	third := b.second(office)
+	b.reserve(third, 1)
+	d.in(lab).granted(want("DBR")) // the overuse budget has room, but loans get nothing of it
+	b.wantHeld(1, 1)
+}
+
+func TestTolerancePermitsNoFloatingLoan(t *testing.T) { // [BORROW-1]
+	b := newBed(t)
+	p := b.imported("1", []string{"ChargeWay", "concurrent-device", "Quota", "1", "Tolerance", "100", "Borrow", "14d"})
+	b.device(p).granted(b.borrowing(want("DBR"), aDay))
+	b.device(p).refused(b.borrowing(want("DBR"), aDay), protocol.LimitExceeded)
+}

@@ -109,3 +109,15 @@ func TestBusyMovesNoSeat(t *testing.T) {
 		t.Errorf("%d seats count as freed", n)
 	}
 }
+
+var boundSeats = []string{"ChargeWay", "device-yearly", "Machine", "bound", "FreeCap", "5"}
+
+func TestOnlyAMoveToAnotherMachineCountsAgainstFreeCap(t *testing.T) { // [CLI-13] [DEV-6]
+	b := newBed(t)
+	d := b.device(b.imported("1", boundSeats))
+	d.granted(wantOn(1))
+	d.granted(wantOn(1))
+	b.wantFreed(0)
+	d.granted(wantOn(2))
+	b.wantFreed(1)
+}

@@ -65,3 +65,22 @@ func TestPredecessorMakesNoRoomForALoanBeyondTheQuota(t *testing.T) { // [SEAT-2
 	b.retaken(old)
 	b.device(p).refused(b.borrowing(want("DBR"), aDay), protocol.LimitExceeded)
 }
+
+func TestHolderIsNoSuccessor(t *testing.T) { // [SEAT-2]
+	b := newBed(t)
+	p := b.imported("1", []string{"ChargeWay", "concurrent-instance", "Quota", "3", "OveruseBudget", "0"})
+	old, growing := b.device(p), b.device(p)
+	old.granted(wantInstances(2))
+	growing.granted(wantInstances(1))
+	b.freeSeatOf(old)
+	old.granted(wantInstances(2))
+	growing.refused(wantInstances(2), protocol.LimitExceeded)
+}
+
+func TestDeviceThatReturnedItsSeatIsNoPredecessor(t *testing.T) { // [SEAT-2]
+	b := newBed(t)
+	p, d := b.fullItem([]string{"ChargeWay", "device-yearly", "Tolerance", "0", "FreeCap", "5"}, 1)
+	b.retaken(d[0])
+	d[0].release()
+	b.wantServed("+-+", d[0], b.device(p), d[0])
+}

@@ -106,3 +106,30 @@ func TestWaiterForTwoItemsKeepsOneSeat(t *testing.T) { // [WAIT-1]
 	holders[1].release()
 	b.wantServed("+-+", b.device(p), b.device(p), waiter)
 }
+
+func TestQueueOutlastsARestart(t *testing.T) { // [WAIT-1]
+	b := newBed(t)
+	p, holders := b.fullItem(serverSeats, 1)
+	waiter := b.device(p)
+	again := want("DBR")
+	again.Place = waiter.queue(want("DBR")).Place
+	b.recover()
+	holders[0].release()
+	b.wantServed("-", b.device(p)) // the seat is kept until the waiter has shown its place
+	again.Wait = 60
+	waiter.checkIn(again)
+	waiter.granted(again)
+}
+
+func TestWaiterCountsInFullAfterItsSeatHasEnded(t *testing.T) { // [WAIT-1] [STAT-7]
+	b := newBed(t)
+	p := b.imported("1", []string{"ChargeWay", "concurrent-instance", "Quota", "4", "OveruseBudget", "0"})
+	growing := b.device(p)
+	growing.granted(wantInstances(1))
+	b.device(p).granted(wantInstances(3))
+	queued := growing.queue(wantInstances(3))
+	equal(t, "the seats that are wanted", b.core.queues.of(1).wanted, 2)
+	growing.release()
+	growing.position(queued)
+	equal(t, "the seats that are wanted after the release", b.core.queues.of(1).wanted, 3)
+}

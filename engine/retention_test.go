@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -242,5 +243,23 @@ func TestRowsOfSlotsAreReused(t *testing.T) {
 	}
 	if rows, overuse := b.core.slotTable.Rows(), b.item(1).Usage.Overuse.Load(); rows != 31 || overuse != 0 {
 		t.Errorf("%d rows and %d of overuse, want 31 and 0", rows, overuse)
+	}
+}
+
+func TestFullTableOfRecordsKeepsToday(t *testing.T) { // [SOLD-5]
+	b := newBed(t)
+	b.limit(Config{RecordsMax: 3})
+	d, first := b.worker(b.imported("1", endless)), Day.At(start.Unix())
+	for range 4 {
+		d.checkIn(want("other"))
+		d.report(1)
+		b.tick(aDay)
+	}
+	d.mustCheckIn()
+	d.report(1)
+	d.checkIn(want("other"))
+	for kind := range recordKinds {
+		equal(t, fmt.Sprint("today's records of kind ", kind), len(b.core.Records(kind, d.p.Ordinal, first+4)), 1)
+		equal(t, fmt.Sprint("yesterday's records of kind ", kind), len(b.core.Records(kind, d.p.Ordinal, first+3)), 0)
 	}
 }

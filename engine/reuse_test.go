@@ -153,3 +153,26 @@ func TestTableThatWasFullOnce(t *testing.T) {
 		t.Errorf("with three quarters in use, a device beyond the daily limit is answered %d", a.Kind)
 	}
 }
+
+func TestDeviceWithASeatIsNotRemoved(t *testing.T) {
+	b := newBed(t)
+	p := b.imported("1", serverSeats, []string{"Product", "DCV"})
+	seated, scanning := b.device(p), b.device(p)
+	seated.mustCheckIn()
+	scanning.granted(want("DCV"))
+	b.wantRefusal("free the seat first", func(c *Core) error { return c.RemoveDevice(seated.uuid) })
+	b.wantRefusal("stop its applications", func(c *Core) error { return c.RemoveDevice(scanning.uuid) })
+}
+
+func TestNewDeviceInheritsNoPlaces(t *testing.T) {
+	b := newBed(t)
+	b.limit(Config{DevicesMax: 1})
+	p := b.imported("1", serverSeats, []string{"Product", "DCV"})
+	b.device(p).granted(want("DCV"))
+	b.tick(60 * aDay)
+	next := b.device(p)
+	next.mustCheckIn()
+	if seats := next.view().Seats; len(seats) != 1 || seats[0].Item != 1 {
+		t.Errorf("got %+v, want only its own seat", seats)
+	}
+}

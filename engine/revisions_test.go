@@ -46,3 +46,11 @@ func TestRefusalEndsGrantsThatARevisionNoLongerPermits(t *testing.T) { // [SOLD-
 		t.Errorf("got the ended grants %v, want %v", got, want)
 	}
 }
+
+func TestRevocationIsNotToldToADeviceThatHasLeft(t *testing.T) { // [SOLD-4] [DEV-6]
+	b := newBed(t)
+	_, d := b.fullItem([]string{"ChargeWay", "device-yearly", "FreeCap", "0"}, 1)
+	d[0].release() // the seat stays taken
+	b.revise([]string{"ItemId", "other", "Product", "DCV"})
+	d[0].report(1)
+}

@@ -80,3 +80,13 @@ func TestRecallsArePaced(t *testing.T) {
 	b.tick(time.Second)
 	mustBeRecalled(fleet[:5])
 }
+
+func TestHolderGrowsUpToItsProjectsCap(t *testing.T) { // [PRJ-7]
+	b := newBed(t)
+	p := b.imported("1", []string{"ChargeWay", "concurrent-instance", "Quota", "10", "OveruseBudget", "0"})
+	b.capAt(p, 4)
+	d := b.device(p)
+	d.granted(wantInstances(3))
+	d.granted(wantInstances(4))
+	equal(t, "the held seats", b.held(1), 4)
+}

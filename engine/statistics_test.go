@@ -507,3 +507,12 @@ func TestFindDevices(t *testing.T) { // [OPS-1]
 		t.Errorf("counted %+v, next %d", counts, next)
 	}
 }
+
+func TestProjectKeepsTheItemsThatItHasUsed(t *testing.T) {
+	b := newBed(t)
+	p := b.imported("1", nil, []string{"Product", "DCV"})
+	b.device(p).granted(want("DCV"))
+	if got := b.core.ItemsUsedBy(p.Ordinal); !slices.Equal(got, []uint32{2}) {
+		t.Errorf("got the items %v, want only 2", got)
+	}
+}

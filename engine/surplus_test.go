@@ -161,3 +161,29 @@ func TestSeatThatIsTakenAgainIsNoSurplus(t *testing.T) { // [SEAT-1]
 	b.core.CountDevices(&DeviceFilter{Surplus: true}, 0, &surplus)
 	equal(t, "the seats over the limit", surplus.All, 0)
 }
+
+func TestReservesBeyondTheQuotaTakeNoSeats(t *testing.T) { // [SEAT-1] [PRJ-7]
+	b := newBed(t)
+	office := b.imported("1", slices.Concat(nodeLocked, []string{"Quota", "6"}))
+	d := []*unit{b.device(office), b.device(office)}
+	b.wantServed("++", d...)
+	b.reserve(b.second(office), 4)
+	b.reviseQuota(nodeLocked, 3)
+	b.wantServed("++", d...)
+	b.freeSeatOf(d[0])
+	equal(t, "the held seats after a freeing", b.held(1), 1)
+}
+
+func TestDismissedDeviceCanTakeASeatAgain(t *testing.T) { // [SEAT-3]
+	b := newBed(t)
+	p, d := b.fullItem(nodeLocked, 2)
+	b.capAt(p, 1)
+	b.freeSeatOf(d[0]) // deferred, since the project is over its cap
+	b.reviseQuota(nodeLocked, 3)
+	b.capAt(p, 3)
+	d[0].mustCheckIn()
+	if seat := d[0].view().Seats[0]; seat.Freed || seat.Surplus {
+		t.Errorf("got %+v, want an ordinary seat", seat)
+	}
+	d[0].report(1)
+}

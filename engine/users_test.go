@@ -1,10 +1,12 @@
 package engine
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
 	"muster/engine/catalog"
+	"muster/license"
 	"muster/protocol"
 )
 
@@ -170,4 +172,33 @@ func TestReleaseOfAUserLeavesScansToTheOtherMachines(t *testing.T) { // [USER-1]
 	laptop.leaves(1)
 	b.revise([]string{"Quota", "200"})
 	equal(t, "the answer to the desk's report", desk.send(desk.reportRequest(1)).Kind, protocol.KindNoStream)
+}
+
+func TestReleaseOfADeviceEndsItsGrantForScans(t *testing.T) { // [CLI-6]
+	b := newBed(t)
+	d := b.device(b.imported("1", nil))
+	d.mustCheckIn()
+	d.release()
+	equal(t, "the devices with a grant", b.held(1), 0)
+}
+
+func TestMachinesWithALimitAreNeverDropped(t *testing.T) { // [USER-1]
+	const items = userMachinesMax/license.MachinesPerUserMax + 1
+	b := newBed(t)
+	var terms [][]string
+	for i := range items {
+		terms = append(terms, namedUsers("Product", fmt.Sprint("P", i), "MachinesPerUser", fmt.Sprint(license.MachinesPerUserMax)))
+	}
+	p := b.imported("1", terms...)
+	for machine := range uint64(license.MachinesPerUserMax) {
+		w := b.user(p, "anna", 1+machine)
+		for i := range items {
+			r := w.request(protocol.KindCheckIn)
+			r.CheckIn.Product = fmt.Append(nil, "P", i)
+			w.take(w.send(r))
+		}
+	}
+	for _, seat := range b.user(p, "anna", 1).view().Seats {
+		equal(t, "the machines", seat.Machines, license.MachinesPerUserMax)
+	}
 }
