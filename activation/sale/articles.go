@@ -78,7 +78,7 @@ func (e *Record) asArticle(tx *store.Tx, t *Template, a *Amendment, lastDay stri
 
 // become takes the terms of another article over. Code, servers, host and add-ons stay.
 func (e *Record) become(next *Record, at int64) error {
-	former, addOns, ownEnds := slices.Concat(e.Items, e.Retired), e.addOns(), e.OwnEnds
+	former, addOns, ownEnds := e.formerItems(), e.addOns(), e.OwnEnds
 	next.renameItems(e.continuedIDs(former, addOns, next.Items))
 	e.Retired = without(former, slices.Concat(next.Items, addOns))
 	ends := slices.ContainsFunc(e.Items, func(item signer.Terms) bool { return hasItem(e.Retired, item["ItemId"]) })
@@ -95,16 +95,24 @@ func (e *Record) become(next *Record, at int64) error {
 	return e.settle(at)
 }
 
-// continuedIDs maps the ids of new items to those of the former items that they continue, so that seats and counts
-// stay. The uses of a trial do not count against the purchase. Present items come before retired ones, which may be
-// those of a trial.
+// formerItems are copies of the current items, followed by the retired ones. The uses of a trial must never count
+// against a purchase. So the scans and pages of a trial, and only these, are marked as revoked, and are stored that way.
+func (e *Record) formerItems() []signer.Terms {
+	former := slices.Concat(merged(e.Items, nil, signer.Terms{"Revoked": ""}), merged(e.Retired, nil, nil))
+	for _, item := range former {
+		if e.Trial != "" && isMetered(item) {
+			item["Revoked"] = "true"
+		}
+	}
+	return former
+}
+
+// continuedIDs maps the ids of new items to those of the [Record.formerItems] that they continue, so that seats and
+// counts stay. Current items come before retired ones.
 func (e *Record) continuedIDs(former, addOns, items []signer.Terms) map[string]string {
 	continued := make([]string, len(items))
-	for _, candidates := range [][]signer.Terms{without(e.Items, addOns), without(e.Retired, addOns)} {
-		if e.Trial != "" {
-			candidates = slices.DeleteFunc(candidates, isMetered)
-		}
-		addSuccessions(continued, candidates, items)
+	for _, candidates := range [][]signer.Terms{former[:len(e.Items)], former[len(e.Items):]} {
+		addSuccessions(continued, slices.DeleteFunc(without(candidates, addOns), isRevoked), items)
 	}
 	ids := map[string]string{}
 	for i, id := range continued {

@@ -18,6 +18,22 @@ func TestScansOfATrialDoNotCountAgainstThePurchase(t *testing.T) {
 }
 
 // [SALE-5]
+func TestScansOfATrialDoNotReturnAfterAnArticleWithSeats(t *testing.T) {
+	s := newShop(t)
+	const scans = `"items": [{"ChargeWay": "scan", "Quota": 100`
+	do(s, s.PutTemplate, article("try-scans", `"trial": true, "days": 14, `+scans))
+	do(s, s.PutTemplate, article("scans", `"months": 12, `+scans))
+
+	e := s.activate(s.sell(`"template": "try-scans", "hosted": false`), serverA)
+	s.amend(e, `"template": "monthly"`)
+	s.amend(e, `"template": "scans"`)
+	s.want("the purchase counts under a new id", termsOfFile(s.file(e), "Revoked"), "app-3, app-2 true, app true")
+	s.amend(e, `"template": "monthly"`)
+	s.amend(e, `"template": "scans"`)
+	s.want("a return keeps that count", termsOfFile(s.file(e), "Revoked"), "app-3, app-2 true, app true")
+}
+
+// [SALE-5]
 func TestReturnToAFormerArticleContinuesItsItem(t *testing.T) {
 	s := newShop(t)
 	e := s.amend(s.sell(`"template": "monthly"`), `"template": "forever"`)

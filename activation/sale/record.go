@@ -57,7 +57,7 @@ type Record struct {
 	OrderedFor     string          `json:"orderedFor,omitempty"`     // see [Order.deliveryDigest]
 	OwnID          bool            `json:"ownId,omitempty"`          // the order gave the id of the license
 	Articles       int             `json:"articles,omitempty"`       // how many were sold; 0 if the order did not say
-	Retired        []signer.Terms  `json:"retired,omitempty"`        // items of former articles
+	Retired        []signer.Terms  `json:"retired,omitempty"`        // of former articles, see [Record.formerItems]
 	Recurring      bool            `json:"recurring,omitempty"`
 	Canceled       bool            `json:"canceled,omitempty"`
 	Facts          *keptFacts      `json:"facts,omitempty"`      // nil unless a shop has stated some
