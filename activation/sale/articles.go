@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"muster/activation/signer"
@@ -96,7 +97,7 @@ func (e *Record) become(next *Record, at int64) error {
 }
 
 // formerItems are copies of the current items, followed by the retired ones. The uses of a trial must never count
-// against a purchase. So the scans and pages of a trial, and only these, are marked as revoked, and are stored that way.
+// against a purchase. So only the scans and pages of a trial are marked as revoked, and are retired with that mark.
 func (e *Record) formerItems() []signer.Terms {
 	former := slices.Concat(merged(e.Items, nil, signer.Terms{"Revoked": ""}), merged(e.Retired, nil, nil))
 	for _, item := range former {
@@ -118,11 +119,21 @@ func (e *Record) continuedIDs(former, addOns, items []signer.Terms) map[string]s
 	for i, id := range continued {
 		own := items[i]["ItemId"]
 		if id == "" && hasItem(former, own) {
-			id = fmt.Sprintf("%.26s-%d", own, len(former)+i+1)
+			id = unusedID(own, len(former)+i+1, slices.Concat(former, items), ids)
 		}
 		ids[own] = cmp.Or(id, own)
 	}
 	return ids
+}
+
+// unusedID numbers an id, from a number on, so that it differs from those of some items and from the given ones.
+func unusedID(own string, number int, items []signer.Terms, given map[string]string) string {
+	for ; ; number++ {
+		id := fmt.Sprintf("%.26s-%d", own, number)
+		if !hasItem(items, id) && !slices.Contains(slices.Collect(maps.Values(given)), id) {
+			return id
+		}
+	}
 }
 
 func (e *Record) renameItems(ids map[string]string) {

@@ -77,3 +77,16 @@ func TestDependencyFollowsAnItemThatKeepsItsFormerID(t *testing.T) {
 	e := s.amend(s.sell(`"template": "monthly"`), `"template": "suite"`)
 	s.want("the items and what they need", termsOf(e.Items, "DependsOn"), "app, ocr app")
 }
+
+func TestNewItemDoesNotGetTheIDOfAFormerOne(t *testing.T) {
+	s := newShop(t)
+	const both = `"items": [{"ItemId": "seats", "Product": "DBR", "ChargeWay": "device-monthly", "Quota": 1},
+		{"ChargeWay": "scan", "Quota": 100`
+	do(s, s.PutTemplate, article("try-both", `"trial": true, "days": 14, `+both))
+	do(s, s.PutTemplate, article("both", `"months": 12, `+both))
+	do(s, s.PutTemplate, article("pages", `"months": 12, "items": [{"ChargeWay": "page", "Quota": 100`))
+
+	e := s.activate(s.sell(`"template": "try-both", "hosted": false`), serverA)
+	s.want("the purchase", termsOf(s.amend(e, `"template": "both"`).Items), "seats, app-4")
+	s.want("the item for pages", termsOf(s.amend(e, `"template": "pages"`).Items), "app-5")
+}
