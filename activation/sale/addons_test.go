@@ -89,6 +89,12 @@ func TestPaymentsPassThePlugInsLastDay(t *testing.T) {
 	s.want("after that advice", lastDays(s.amend(e, `"months": 1`)), "app 2027-05-01, plug-in 2027-05-01")
 }
 
+func TestAddOnOfAPerpetualLicenseIsNotAdvisedToLastForever(t *testing.T) {
+	s := newShop(t)
+	e := s.amend(s.sell(`"template": "forever"`), plugIn("2027-02-01"))
+	s.warns(s.amend(e, `"months": 12`), "item plug-in is not renewed", "give it a later Expiry")
+}
+
 func TestLicenseEndsBeforeItsAddOn(t *testing.T) {
 	s := newShop(t)
 	e := s.amend(s.sell(`"template": "monthly"`), plugIn("9999-12-31"))

@@ -80,10 +80,14 @@ func (e *Record) renewalWarnings(before *Entitlement, a *licenseEdit, at int64) 
 		warnings = append(warnings, fmt.Sprintf("license %s is still ended: its last day is %s; "+
 			"renew it again, or give a last day in the future", e.License, LastDay(e.Expires)))
 	}
+	advice := "to renew it with the license, set its Expiry to " + LastDay(e.Expires)
+	if e.Expires == NoEnd {
+		advice = "to renew it, give it a later Expiry"
+	}
 	for _, item := range without(e.addOns(), e.renewedItems()) {
 		if own := spanOfItem(item); at < own.end && own.Expiry < e.Expires {
-			warnings = append(warnings, fmt.Sprintf("item %s is not renewed, and keeps its last day %s; to renew it "+
-				"with the license, set its Expiry to %s", item["ItemId"], LastDay(own.Expiry), LastDay(e.Expires)))
+			warnings = append(warnings, fmt.Sprintf("item %s is not renewed, and keeps its last day %s; %s",
+				item["ItemId"], LastDay(own.Expiry), advice))
 		}
 	}
 	return warnings
