@@ -44,7 +44,7 @@ func allowEntry(c *engine.Core, p *catalog.Project, uuid license.UUID) string {
 	if d, err := c.Device(uuid); err == nil {
 		label = cmp.Or(label, d.OwnLabel)
 	}
-	entries, _ := catalog.AllowEntries(label)
+	entries := catalog.AllowEntries(label)
 	if label == "" || strings.Contains(label, "*") || !slices.Equal(entries, []string{strings.ToLower(label)}) {
 		return uuid.String()
 	}

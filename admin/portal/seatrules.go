@@ -41,7 +41,7 @@ func setAllowList(x *pageRequest) error {
 func allowTexts(field string, stored []string) []string {
 	texts := []string{}
 	for _, line := range partsOf(field, "\n") {
-		if !strings.Contains(line, ",") || pasted.HasRecipients(line) || slices.Contains(stored, line) {
+		if !strings.Contains(line, ",") || pasted.Recipients(line) != nil || slices.Contains(stored, line) {
 			texts = append(texts, line)
 		} else {
 			texts = append(texts, partsOf(line, ",")...)

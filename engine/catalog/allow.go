@@ -39,7 +39,7 @@ func (list AllowList) Has(label string, user bool) bool {
 // call its user "Anna <anna@example.com>", or have an invisible character in the name.
 func readAsEntries(forms []string) (changed []string) {
 	for _, form := range forms {
-		if entries, _ := AllowEntries(form); len(entries) == 1 && entries[0] != form {
+		if entries := AllowEntries(form); len(entries) == 1 && entries[0] != form {
 			changed = append(changed, entries[0])
 		}
 	}
@@ -66,18 +66,18 @@ func (list AllowList) Doubtful() []string {
 
 // AllowEntries reads a pasted text: without invisible characters and enclosing quotes, and split where it can only be
 // a list, such as anna@*,ben@*. Recipients from a mail program become their addresses.
-func AllowEntries(text string) ([]string, error) {
+func AllowEntries(text string) []string {
 	text = pasted.Entry(strings.ToLower(text))
-	if pasted.HasRecipients(text) {
-		return pasted.Recipients(text)
+	if addresses := pasted.Recipients(text); addresses != nil {
+		return addresses
 	}
 	parts := pasted.Split(text)
 	partOfName := func(part string) bool { return !strings.ContainsAny(part, "@*") }
 	// "doe*, *" must not admit everyone.
 	if len(parts) == 0 || slices.ContainsFunc(parts, partOfName) || slices.Contains(parts, "*") {
-		return []string{text}, nil
+		return []string{text}
 	}
-	return parts, nil
+	return parts
 }
 
 // fitsPattern knows no other sign than *. Those of [path.Match] occur in names, as in DOMAIN\anna.
@@ -117,11 +117,7 @@ func allowListOf(texts []string, stored AllowList) (list AllowList, err error) {
 }
 
 func checkedAllowEntries(text string) ([]string, error) {
-	entries, err := AllowEntries(text)
-	if err != nil {
-		return nil, Refuse(ErrInvalid, "allow", "%.120q can't be in the allow list: %v; write only the addresses, "+
-			"such as anna@example.com, and give other names as separate entries", text, err)
-	}
+	entries := AllowEntries(text)
 	for _, entry := range entries {
 		if entry == "" || protocol.CheckLabel(entry) != nil {
 			return nil, Refuse(ErrInvalid, "allow", "%.120q can't be in the allow list: write a label, a pattern such as "+

@@ -55,20 +55,24 @@ func TestAllowEntries(t *testing.T) {
 		"a@x.org<mailto:a@x.org>\r\nBen <b@x.org>":         "a@x.org|b@x.org",
 		"anna <a@x.org>@*":                                 "anna <a@x.org>@*",
 	} {
-		entries, _ := AllowEntries(text)
-		if got := strings.Join(entries, "|"); got != want {
+		if got := strings.Join(AllowEntries(text), "|"); got != want {
 			t.Errorf("%q is read as %q, want %q", text, got, want)
 		}
 	}
 }
 
-func TestUnclearEntryIsRefusedUnlessStored(t *testing.T) {
-	for _, text := range []string{"anna <a@x.org", "a@x.org>", "gate-3, anna <a@x.org>", "<a@x.org> <b@x.org>"} {
-		if list, err := allowListOf([]string{text}, nil); err == nil {
-			t.Errorf("%q is read as %q, want a refusal", text, list)
-		}
-		if list, err := allowListOf([]string{text}, AllowList{text}); err != nil || list[0] != text {
-			t.Errorf("the stored entry %q becomes %q, %v", text, list, err)
+// Release 1.1.0 accepted these entries, and admitted these users.
+func TestUnclearRecipientsStayWhole(t *testing.T) {
+	for text, user := range map[string]string{
+		"Doe, Jane <j@x.org>":  "Doe, Jane <j@x.org>",
+		"Anna <a@x.org> (lab)": "Anna <a@x.org> (lab)",
+		"anna <a@x.org":        "anna <a@x.org",
+		"<a@x.org> <b@x.org>":  "<a@x.org> <b@x.org>",
+		"*<*@x.org>":           "Doe, Jane <j@x.org>",
+	} {
+		list, err := allowListOf([]string{text}, nil)
+		if err != nil || !list.Has(user+"@laptop", true) || len(list.Doubtful()) != 1 {
+			t.Errorf("%q is read as %q, %v; want one doubtful entry that admits %q", text, list, err, user)
 		}
 	}
 }

@@ -1,7 +1,6 @@
 package pasted
 
 import (
-	"errors"
 	"regexp"
 	"strings"
 	"unicode"
@@ -52,20 +51,17 @@ var (
 	// A name such as "Anna <anna@example.com>@laptop" goes on behind the bracket, and is no recipient.
 	bracketedAddress = regexp.MustCompile(`(?:<[^<>]*@[^<>]*$)|@[^<>]*>(?:$|[^@*])`)
 	quotedName       = regexp.MustCompile(`["“][^"“”<>]*["”]\s*<`)
-	recipient        = regexp.MustCompile(`^[^<>]*<\s*(?:mailto:)?([^<>\s]+@[^<>\s]+)\s*>$`)
+	recipient        = regexp.MustCompile(`^[^<>*]*<\s*(?:mailto:)?([^<>\s*]+@[^<>\s*]+)\s*>$`)
 	// Outlook separates recipients by semicolons, and puts no quotes around "Doe, Jane".
 	surnameFirst = regexp.MustCompile(`(^|;)[^;,<>@*]+,[^;,<>@*]+<`)
-
-	errRecipients = errors.New("it is unclear which part is a name and which an address")
 )
 
-// HasRecipients says whether a text has an email address in angle brackets, or with one of the two.
-func HasRecipients(text string) bool {
-	return strings.ContainsAny(text, "<>") && bracketedAddress.MatchString(text)
-}
-
-// Recipients returns the addresses in a line from a mail program, without their display names.
-func Recipients(text string) (addresses []string, err error) {
+// Recipients returns the addresses in a line from a mail program, without their display names. It returns nil for any
+// other text, and if it is unclear which part is a name. A pattern such as "*<*@example.com>" is no recipient.
+func Recipients(text string) (addresses []string) {
+	if !strings.ContainsAny(text, "<>") || !bracketedAddress.MatchString(text) {
+		return nil
+	}
 	text = strings.ReplaceAll(quotedName.ReplaceAllString(text, "<"), "\n", ";")
 	if strings.Contains(text, ";") {
 		text = surnameFirst.ReplaceAllString(text, "$1<")
@@ -75,9 +71,9 @@ func Recipients(text string) (addresses []string, err error) {
 			entry = m[1]
 		}
 		if strings.ContainsAny(entry, "<> ") || !strings.Contains(entry, "@") {
-			return nil, errRecipients
+			return nil
 		}
 		addresses = append(addresses, entry)
 	}
-	return addresses, nil
+	return addresses
 }
