@@ -9,13 +9,15 @@ func TestOpenFilesAreDivided(t *testing.T) {
 		http  string
 		want  fileBudget // zero: refused
 	}{
-		{65536, 15, "", fileBudget{50_000, 352}},
-		{1024, 1, "", fileBudget{555, 352}},
-		{1024, 1, ":80", fileBudget{277, 352}},
-		{1024, 95, "", fileBudget{333, 223}},
-		{128, 1, "", fileBudget{41, 28}},
-		{128, 15, "", fileBudget{}},
-		{64, 1, "", fileBudget{}},
+		{65536, 15, "", fileBudget{50_000, 352, 0}},
+		{1024, 1, "", fileBudget{555, 352, 0}},
+		{1024, 1, ":80", fileBudget{277, 352, 0}},
+		{1024, 95, "", fileBudget{333, 223, 0}},
+		{128, 1, "", fileBudget{41, 28, 0}},
+		{128, 15, "", fileBudget{15, 12, 12}}, // 1.1.0 served under these two limits
+		{64, 1, "", fileBudget{15, 12, 20}},
+		{64, 15, "", fileBudget{}},
+		{16, 1, "", fileBudget{}},
 	} {
 		c := Config{Loops: row.loops, UDPLoops: row.loops, HTTP: row.http, ConnectionsMax: 50_000}
 		if got, err := c.divideFiles(row.limit); got != row.want || (err != nil) != (got == fileBudget{}) {

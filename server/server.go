@@ -103,6 +103,7 @@ func (s *Server) listen() error {
 			return err
 		}
 	}
+	s.noteMissingFiles(files.missing)
 	if err = s.openPort(files.connections); err != nil {
 		return err
 	}
