@@ -27,6 +27,9 @@ type Facts struct {
 	PaidUntil string    `json:"paidUntil,omitempty"`
 	State     Payment   `json:"state"` // the state of the payment
 	AsOf      time.Time `json:"asOf"`  // when the shop knew this: the time of its event, not of the request
+	// True keeps the staff's changes if state, paid day, article and number are those of the last facts. Set it when you
+	// send facts without a new event.
+	KeepChanges bool `json:"keepChanges,omitempty"`
 }
 
 // Payment is the state of a sale in the shop.
@@ -62,6 +65,16 @@ type keptFacts struct {
 func (f *keptFacts) compare(other *keptFacts) int {
 	return cmp.Or(f.AsOf.Compare(other.AsOf), slices.Index(payments, f.State)-slices.Index(payments, other.State),
 		cmp.Compare(f.PaidDay, other.PaidDay), f.Articles-other.Articles, cmp.Compare(f.Template, other.Template))
+}
+
+// repeats says whether facts differ from others, which may be nil, at most in their time.
+func (f *keptFacts) repeats(other *keptFacts) bool {
+	if other == nil {
+		return false
+	}
+	same := *f
+	same.AsOf = other.AsOf
+	return same.compare(other) == 0
 }
 
 // shopAheadMax is how far a shop's clock may be ahead, in seconds. Facts of the future would outdate all true ones.
@@ -110,6 +123,7 @@ func (cl Clerk) TakeFacts(tx *store.Tx, in Facts) (FactsTaken, error) {
 		return FactsTaken{}, err
 	}
 	order := &Order{Order: in.Order, Line: in.Line, Customer: in.Customer, Template: in.Template, facts: f}
+	order.keepChanges = in.KeepChanges
 	order.Customer.mailAsNumber()
 	switch rows, err := earlierSales(tx, order); {
 	case err != nil:
@@ -155,7 +169,9 @@ func (cl Clerk) takeNewer(tx *store.Tx, row *store.Row[Record], in *Order) (outc
 	if err != nil {
 		return "", err
 	}
-	if err := e.follow(tx, in.facts, cl.Unix()); err != nil {
+	if in.keepChanges && in.facts.repeats(e.Facts) {
+		e.Facts = in.facts
+	} else if err := e.follow(tx, in.facts, cl.Unix()); err != nil {
 		return "", err
 	}
 	if err := e.followContacts(tx, in); err != nil {

@@ -29,6 +29,22 @@ func TestOutcomeSaysWhatTheFactsChanged(t *testing.T) {
 	}
 }
 
+// [SALE-2]
+func TestRepeatedFactsCanKeepTheChangesOfTheStaff(t *testing.T) {
+	s := newShop(t)
+	e := s.pay("12-01", "basic", "2027-01-31")
+	for _, c := range []struct{ name, asOf, members, want string }{
+		{"a repetition", "12-03", `"paidUntil": "2027-01-31", "keepChanges": true`, "2027-02-10"},
+		{"older facts", "12-02", `"paidUntil": "2027-01-15"`, "2027-02-10"},
+		{"an event", "12-04", `"paidUntil": "2027-01-31"`, "2027-01-31"},
+		{"a missed payment", "12-05", `"paidUntil": "2027-02-28", "keepChanges": true`, "2027-02-28"},
+	} {
+		s.amend(e, `"lastDay": "2027-02-10"`)
+		in := facts(1, c.asOf, `"template": "basic", "state": "paid", `+c.members)
+		s.want("the last day after "+c.name, do(s, s.TakeFacts, in).Entitlement.LastDay, c.want)
+	}
+}
+
 func TestFactsGiveTheLastDayToAnArticleWithoutALength(t *testing.T) {
 	s := newShop(t)
 	do(s, s.PutTemplate, article("open", `"model": "subscription", "items": [{"Quota": 1`))

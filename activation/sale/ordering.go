@@ -50,8 +50,9 @@ type Order struct {
 	Contacts []string `json:"-"` // that the order gives; none: those of the stored customer
 	NoMail   bool     `json:"-"`
 
-	facts     *keptFacts // that it comes from; nil for none
-	byVisitor bool       // a trial for the one address in Contacts
+	facts       *keptFacts // that it comes from; nil for none
+	keepChanges bool       // see [Facts]
+	byVisitor   bool       // a trial for the one address in Contacts
 }
 
 // devices is nil unless the order asks for single devices.

@@ -96,14 +96,17 @@ class Receiver:
             failures = [str(error)]
         return ("503 Service Unavailable", "\n".join(failures)) if failures else ("200 OK", "done")
 
-    def deliver(self, orders: Iterable[str]) -> list[str]:
-        """Makes the licenses of some orders equal to Stripe's state. Returns the failures."""
-        failures = [f"{order}: {failure}" for order in orders for failure in self.deliver_order(order)]
+    def deliver(self, orders: Iterable[str], keep_changes: bool = False) -> list[str]:
+        """Makes the licenses of some orders equal to Stripe's state. Returns the failures.
+
+        With keep_changes, the staff's changes to a license stay unless that state is new.
+        """
+        failures = [f"{order}: {failure}" for order in orders for failure in self.deliver_order(order, keep_changes)]
         for failure in failures:
             log.error("%s", failure)
         return failures
 
-    def deliver_order(self, order: str) -> list[str]:
+    def deliver_order(self, order: str, keep_changes: bool) -> list[str]:
         """A line that fails holds up no other. The staff are told of whatever the activation server can't know."""
         refusals: list[str] = []
         failures: list[str] = []
@@ -114,7 +117,7 @@ class Receiver:
             reading, failures = Reading([], []), [unreadable(error)]
         for facts in reading.facts:
             try:
-                taken = json.loads(self.post("sale-facts", facts))
+                taken = json.loads(self.post("sale-facts", facts | {"keepChanges": keep_changes}))
                 log.info("%s: license %s: %s", order, taken["entitlement"]["license"], taken["outcome"])
             except Refused as refusal:
                 refusals.append(str(refusal))
@@ -162,7 +165,7 @@ class Receiver:
         while True:
             began, known = int(time.time()), set(self.unfinished)
             try:
-                self.deliver(sorted(self.shop.orders_since(since) | known))
+                self.deliver(sorted(self.shop.orders_since(since) | known), keep_changes=True)
                 self.report(ALL_ORDERS, "")
                 since, pause = began - HOUR, DAY if self.unfinished <= known else HOUR
             except Exception as error:  # whatever it is, the next round must come

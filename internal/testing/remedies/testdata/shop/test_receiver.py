@@ -268,6 +268,19 @@ def test_lost_events_are_found_at_the_start(shop):
     assert shop.request("GET", "/stripe").text == "ok\n"
 
 
+def test_start_keeps_the_changes_of_the_staff(shop):
+    plan, _, _ = subscriber(shop, "goodwill@example.org")
+    shop.run(f"muster-vendor entitlement change {shop.licenses(plan)[0]['license']} --last-day {date(40)}")
+    lost = shop.stripe.subscribe("later@example.org", "basic")  # its id is higher, so it is read last
+    shop.stripe.invoice(lost, day(30))
+    shop.stripe.unsent.clear()
+    shop.run("systemctl restart muster-stripe")
+    shop.code("later@example.org")
+    assert standing(shop, plan) == [("active", date(40), False)]
+    shop.run("muster-stripe catch-up 1")
+    assert standing(shop, plan) == [("active", date(29), False)]
+
+
 def test_page_names_the_events(shop):
     source = Path("/opt/muster-stripe/orders.py").read_text()
     events = re.findall(r'"([a-z_.]+)",', source.split("EVENTS = [")[1].split("]")[0])
