@@ -116,7 +116,7 @@ func (s *seat) regain(ctx context.Context, forServer, forSeat time.Duration) err
 		case <-time.After(look):
 		}
 		if !queued.Load() && time.Since(began) >= forServer {
-			return s.spool.Reason()
+			return fmt.Errorf("no license server has answered in time: %w", s.spool.Reason())
 		}
 	}
 	return nil
