@@ -369,6 +369,7 @@ func (s *Server) Resume() { s.sim().Main.Resume() }
 func (s *Server) Close() (err error) {
 	if s.sim() != nil {
 		err = s.sim().Close()
+		s.sim().Forget() // a test suite starts hundreds of servers
 	}
 	return errors.Join(err, os.RemoveAll(s.dir))
 }

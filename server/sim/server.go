@@ -191,6 +191,9 @@ func (s *Server) Close() (err error) {
 	return nil
 }
 
+// Forget gives back the memory of a closed server, whose state then reads as empty.
+func (s *Server) Forget() { s.node.Store.Forget() }
+
 // Vendor signs license files.
 type Vendor struct{ Key license.PrivateKey }
 
