@@ -10,19 +10,19 @@ import (
 	"muster/engine"
 )
 
-const wantMetrics = `# HELP muster_alert_deliveries_pending Deliveries of alert messages that are still to be made.
+const wantMetrics = `# HELP muster_alert_deliveries_pending Pending deliveries of alert messages.
 # TYPE muster_alert_deliveries_pending gauge
 muster_alert_deliveries_pending 0
-# HELP muster_alert_deliveries_total Tries to deliver alert messages since the process started, by channel and outcome (delivered, failed).
+# HELP muster_alert_deliveries_total Attempts to deliver alert messages since the process started, by channel and outcome (delivered, failed).
 # TYPE muster_alert_deliveries_total counter
 muster_alert_deliveries_total{channel="mail",outcome="delivered"} 0
 muster_alert_deliveries_total{channel="mail",outcome="failed"} 0
 muster_alert_deliveries_total{channel="webhook",outcome="delivered"} 0
 muster_alert_deliveries_total{channel="webhook",outcome="failed"} 0
-# HELP muster_alert_met Always 1: a threshold of usage alerts that is met, by rule, subject (item or project) and threshold (percent; of expiry days).
+# HELP muster_alert_met Always 1: a threshold of usage alerts that is met, by rule, subject (item or project) and threshold (percent; days for expiry).
 # TYPE muster_alert_met gauge
 muster_alert_met{rule="uses",subject="1001/scan",threshold="60"} 1
-# HELP muster_alerts_evaluated_timestamp_seconds When usage alerts were evaluated last; 0: not since the start.
+# HELP muster_alerts_evaluated_timestamp_seconds When usage alerts were last evaluated; 0: not since the start.
 # TYPE muster_alerts_evaluated_timestamp_seconds gauge
 muster_alerts_evaluated_timestamp_seconds 1.7954352e+09
 # HELP muster_backup_failed 1 while the scheduled backup has failed or is overdue, else 0.
@@ -39,7 +39,7 @@ muster_backup_last_timestamp_seconds 0
 muster_decisions_total{code="0",project="2001-100001"} 2
 muster_decisions_total{code="101",project=""} 2
 muster_decisions_total{code="120",project="2001-100001"} 3
-# HELP muster_item_disputed Scans or pages above the ceiling of a device, until the operator decides; of scan and page items.
+# HELP muster_item_disputed Scans or pages above the ceiling of a device, until the operator decides; only for scan and page items.
 # TYPE muster_item_disputed gauge
 muster_item_disputed{item="1001/scan"} 0
 # HELP muster_item_end_timestamp_seconds When the item's grace ends: from then on devices get error 111.
@@ -54,7 +54,7 @@ muster_item_expiry_timestamp_seconds{item="1001/scan"} 1.8302976e+09
 # TYPE muster_item_info gauge
 muster_item_info{charge_way="device-yearly",item="1001/device-yearly",product="DBR"} 1
 muster_item_info{charge_way="scan",item="1001/scan",product="DBR"} 1
-# HELP muster_item_limit Quota with tolerance; from there on devices get error 120.
+# HELP muster_item_limit Quota plus tolerance. At this value, devices get error 120.
 # TYPE muster_item_limit gauge
 muster_item_limit{item="1001/device-yearly"} 110
 muster_item_limit{item="1001/scan"} 105
@@ -62,14 +62,14 @@ muster_item_limit{item="1001/scan"} 105
 # TYPE muster_item_quota gauge
 muster_item_quota{item="1001/device-yearly"} 100
 muster_item_quota{item="1001/scan"} 100
-# HELP muster_item_seats Devices that hold a seat; of scan and page items, a grant that still lasts.
+# HELP muster_item_seats Devices that hold a seat; for scan and page items, devices with a valid grant.
 # TYPE muster_item_seats gauge
 muster_item_seats{item="1001/device-yearly"} 0
 muster_item_seats{item="1001/scan"} 1
 # HELP muster_item_used Scans or pages that are charged: uses + not reported - rejected.
 # TYPE muster_item_used gauge
 muster_item_used{item="1001/scan"} 62
-# HELP muster_item_uses Scans or pages counted in the item's life; if its quota starts again, in the present period.
+# HELP muster_item_uses Scans or pages counted in the item's life; if its quota starts again, in the current period.
 # TYPE muster_item_uses gauge
 muster_item_uses{item="1001/device-yearly"} 0
 muster_item_uses{item="1001/scan"} 62
