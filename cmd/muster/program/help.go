@@ -6,6 +6,7 @@ import (
 	"io"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/spf13/cobra"
 
@@ -15,13 +16,15 @@ import (
 	"muster/protocol"
 )
 
+var openManual = sync.OnceValues(func() (*manual.Manual, error) { return manual.Open(docs.Files, docs.Changelog) })
+
 // helpCommand explains commands, and every topic of the manual [PKG-4].
 func helpCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "help [COMMAND | TOPIC]",
 		Short: "Show help for a command, an error, an alarm or any other topic of the manual",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			handbook, err := manual.Open(docs.Files, docs.Changelog)
+			handbook, err := openManual()
 			if err != nil {
 				return err
 			}
