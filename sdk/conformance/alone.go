@@ -202,7 +202,7 @@ func aloneAhead(w *world) {
 // restart would cost the license a day. [CLI-11]
 func aloneBootClocks(w *world) {
 	if w.sdk.processes == 1 {
-		panic(cannot{errors.New("one process uses a directory")})
+		panic(cannot{errors.New("a directory has one process")})
 	}
 	const turns, day = 10, 24 * time.Hour
 	behind := w.later(day, "d")

@@ -15,7 +15,7 @@ import (
 
 // An application with default options names no directory. It has a home and a machine instead.
 
-var errNoHome = errors.New("the driver is not of version 7, which needs a user's home")
+var errNoHome = errors.New("the driver is older than version 7, and uses no home folder")
 
 // seventh is a case for drivers of version 7.
 func seventh(run func(*world)) func(*world) {
