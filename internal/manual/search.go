@@ -15,7 +15,7 @@ var (
 	sameThing = strings.NewReplacer(
 		"can't connect ", "cannot reach ", "cannot connect ", "cannot reach ", "expired", "expire",
 		"log in ", "login ", "logs in ", "login ", "sign in ", "login ", "forgotten ", "lost ", "forgot ", "lost ",
-		"can't ", "cannot ", "can’t ", "cannot ", "licence", "license",
+		"can't ", "cannot ", "can’t ", "cannot ", "licence", "license", "email", "mail",
 		"renewed", "renew", "renewal", "renew", "replaced", "replace", "exhausted", "used up",
 	)
 	// fillers say nothing about a topic.
