@@ -59,7 +59,12 @@ func TestStreamProvesItselfLater(t *testing.T) { // [CLI-10]
 	for _, step := range []struct {
 		name        string
 		shown, want uint64
-	}{{"no key", 0, 0}, {"a wrong key", key + 1, 0}, {"the device's key", key, key}, {"no key after the proof", 0, key}} {
+	}{
+		{"no key", 0, 0},
+		{"a wrong key", key + 1, 0},
+		{"the device's key", key, key},
+		{"no key after the proof", 0, key},
+	} {
 		b.keys[first.uuid] = step.shown
 		equal(t, "the key in the answer to "+step.name, second.granted(want("DBR")).DeviceKey, step.want)
 	}

@@ -35,7 +35,7 @@ func anyDevice(int) *protocol.CheckIn { return want("DBR") }
 func TestTablesOfDevicesAreReadInSteps(t *testing.T) {
 	b := newBed(t)
 	b.limit(Config{DevicesMax: 2 * deviceScanRows})
-	p := b.imported("1", []string{"ChargeWay", "device-yearly", "Quota", strconv.Itoa(deviceScanRows + 1), "Tolerance", "0"})
+	p := b.imported("1", slices.Concat(nodeLocked, []string{"Quota", strconv.Itoa(deviceScanRows + 1)}))
 	b.crowd(p, deviceScanRows+1, anyDevice)
 	c, all := b.core, &DeviceFilter{}
 	for name, step := range map[string]func(from uint32) uint32{

@@ -12,7 +12,8 @@ func TestObjectIsFoundInAnEntry(t *testing.T) {
 	b := newBed(t)
 	d := b.device(b.imported("1", nil))
 	d.mustCheckIn()
-	key, other := catalog.ObjectKey{Kind: catalog.ObjectLabel, ID: 1}, catalog.ObjectKey{Kind: catalog.ObjectLabel, ID: 2}
+	key := catalog.ObjectKey{Kind: catalog.ObjectLabel, ID: 1}
+	other := catalog.ObjectKey{Kind: catalog.ObjectLabel, ID: 2}
 	b.batch(func() {
 		b.core.PutObject(key, []byte("first"))
 		b.core.Decide([]Decision{{Request: d.reportRequest(3), Project: d.p.Ordinal, Generation: d.p.Generation}})

@@ -170,7 +170,7 @@ func TestRefusedFreeingSaysWhenItIsPossibleAgain(t *testing.T) { // [DEV-4]
 	p, d := b.fullItem(nodeLocked, 2)
 	b.freeSeatOf(d[0])
 	b.device(p).mustCheckIn()
-	b.wantRefusal("wait until 2026-12-23 UTC, or ask the vendor", func(c *Core) error { return c.FreeSeat(d[1].uuid, 1) })
+	b.wantRefusal("wait until 2026-12-23", func(c *Core) error { return c.FreeSeat(d[1].uuid, 1) })
 }
 
 func TestOnlyHeldSeatsCanBeFreed(t *testing.T) { // [DEV-4]

@@ -15,7 +15,8 @@ func (b *bed) seatList(p *catalog.Project, item, from uint32) protocol.Answer {
 
 func TestSeatListShowsTheItemsInForce(t *testing.T) { // [TOOL-2]
 	b := newBed(t)
-	p := b.imported("1", []string{"ChargeWay", "server", "Quota", "3"}, []string{"Product", "DCV", "Start", "2027-06-01"})
+	p := b.imported("1", []string{"ChargeWay", "server", "Quota", "3"},
+		[]string{"Product", "DCV", "Start", "2027-06-01"})
 	b.device(p).mustCheckIn()
 	got := b.seatList(p, 0, 0).Seats.Items
 	if len(got) != 1 || got[0].Name != "1/i1" || got[0].Used != 1 || got[0].Free != 2 {

@@ -187,7 +187,8 @@ func TestMachinesWithALimitAreNeverDropped(t *testing.T) { // [USER-1]
 	b := newBed(t)
 	var terms [][]string
 	for i := range items {
-		terms = append(terms, namedUsers("Product", fmt.Sprint("P", i), "MachinesPerUser", fmt.Sprint(license.MachinesPerUserMax)))
+		limit := fmt.Sprint(license.MachinesPerUserMax)
+		terms = append(terms, namedUsers("Product", fmt.Sprint("P", i), "MachinesPerUser", limit))
 	}
 	p := b.imported("1", terms...)
 	for machine := range uint64(license.MachinesPerUserMax) {

@@ -83,7 +83,7 @@ func Command() *cobra.Command {
 	}
 	f := cmd.Flags()
 	f.IntVar(&d.devices, "devices", 2000, "simulated scanners; the first 2,000 have names and a history")
-	f.Float64Var(&d.rate, "rate", 100, "check-ins and reports per second, in total; by default at most 10 a device")
+	f.Float64Var(&d.rate, "rate", 100, "check-ins and reports per second, in total; by default at most 10 per device")
 	f.DurationVar(&d.duration, "duration", 0, "how long to run; 0 means until Ctrl-C")
 	f.BoolVar(&d.http, "http", false, "simulate web pages: each posts by HTTP again as soon as it has an answer (ignores --rate)")
 	f.IntVar(&d.nodes, "nodes", 1, "number of servers; 3 or 5 form a cluster, whose leader is killed every few seconds")

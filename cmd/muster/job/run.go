@@ -49,8 +49,8 @@ application has borrowed on this machine, if the flags ask for the same version 
 Under all other licenses, a machine's jobs are one device, which keeps its seat. With --user, that seat is the person's.
 
 Signals go to the program, and on Linux SIGTERM also goes to its children. If the program ends after a signal, its
-children get SIGTERM, and SIGKILL 10 seconds later; the job holds the seat until then. After an ordinary end they continue
-without a seat. On macOS, start a script's last command with exec.
+children get SIGTERM, and SIGKILL 10 seconds later; the job holds the seat until then. After an ordinary end they
+continue without a seat. On macOS, start a script's last command with exec.
 A signal to the whole job arrives once. It can arrive twice without /bin/sh, or in a process that has left the process
 group. In a terminal's foreground, SIGINT and SIGQUIT reach the program only from the keyboard.
 
