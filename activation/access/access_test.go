@@ -19,6 +19,7 @@ import (
 	"github.com/pquerna/otp/totp"
 
 	"muster/activation/store"
+	"muster/activation/store/storetest"
 	"muster/internal/accounts"
 	"muster/internal/chain"
 	"muster/internal/notices"
@@ -38,7 +39,7 @@ type bed struct {
 }
 
 func newBed(t *testing.T) *bed {
-	s, _, err := store.Open(t.TempDir())
+	s, err := storetest.Open(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}

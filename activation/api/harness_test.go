@@ -21,6 +21,7 @@ import (
 	"muster/activation/access"
 	"muster/activation/signer"
 	"muster/activation/store"
+	"muster/activation/store/storetest"
 	"muster/internal/backups"
 	"muster/internal/hashcost"
 	"muster/internal/web"
@@ -46,7 +47,7 @@ type bed struct {
 func newBed(t testing.TB) *bed {
 	t.Helper()
 	b := &bed{t: t, dir: t.TempDir(), now: time.Date(2026, 12, 17, 12, 0, 0, 0, time.UTC), code: "open-sesame"}
-	s, _, err := store.Open(b.dir)
+	s, err := storetest.Open(b.dir)
 	if err != nil {
 		t.Fatal(err)
 	}

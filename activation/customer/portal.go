@@ -45,7 +45,7 @@ type Portal struct {
 //go:embed templates
 var templateFiles embed.FS
 
-// New makes a portal. What is wrong with a template shows here, at the start.
+// New makes a portal.
 func New(c Config) *Portal {
 	templates, err := fs.Sub(templateFiles, "templates")
 	if err != nil {

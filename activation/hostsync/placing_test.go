@@ -10,6 +10,7 @@ import (
 	"muster/activation/sale"
 	"muster/activation/signer"
 	"muster/activation/store"
+	"muster/activation/store/storetest"
 )
 
 // Of two waiting licenses with 30 items each, the host has one already.
@@ -25,7 +26,7 @@ func TestRoomCountsTheItemsOnTheirWay(t *testing.T) {
 	defer host.Close()
 	link := hosts.NewLink(hosts.Host{Name: "host", URLs: []string{host.URL}}, "")
 	must(link.Check(t.Context()))
-	db, _, err := store.Open(t.TempDir())
+	db, err := storetest.Open(t.TempDir())
 	must(err)
 	defer db.Close()
 	var room map[string]int

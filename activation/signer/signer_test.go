@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"muster/activation/store"
+	"muster/activation/store/storetest"
 	"muster/internal/chain"
 	"muster/internal/hashcost"
 	"muster/internal/web"
@@ -26,7 +27,7 @@ type bed struct {
 }
 
 func newBed(t *testing.T) *bed {
-	s, _, err := store.Open(t.TempDir())
+	s, err := storetest.Open(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,6 +12,7 @@ import (
 	"muster/activation/sale"
 	"muster/activation/signer"
 	"muster/activation/store"
+	"muster/activation/store/storetest"
 	"muster/internal/outbound"
 )
 
@@ -23,7 +24,7 @@ type desk struct {
 }
 
 func newDesk(t *testing.T) *desk {
-	s, _, err := store.Open(t.TempDir())
+	s, err := storetest.Open(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}

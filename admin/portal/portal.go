@@ -38,7 +38,7 @@ type Portal struct {
 	mux  *http.ServeMux
 }
 
-// New makes a portal. What is wrong with a template shows here, at the start.
+// New makes a portal.
 func New(c Config) *Portal {
 	handbook := help.New("")
 	p := &Portal{Config: c, site: pages.NewSite(siteOf(c, handbook)), help: handbook, mux: http.NewServeMux()}

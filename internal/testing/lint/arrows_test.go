@@ -173,6 +173,7 @@ var arrows = map[string][]string{
 		"engine", "engine/catalog", "engine/table", "engine/decider", "engine/front", "engine/session", "server", "client", "client/spool", "internal/files", "admin", "admin/alerts", "bench", "bench/peer",
 	},
 
+	"activation/store/storetest":            {"activation/store"},
 	"internal/testing/released/publicnames": {},
 	"internal/examples":                     {},
 	"internal/testing/apiclients":           {},
