@@ -134,7 +134,7 @@ func TestQuotedMessagesExist(t *testing.T) {
 // The pages for users repeat the measured memory of a device.
 func TestMemoryFigureAgrees(t *testing.T) {
 	measured := readFile(t, "../../../docs/internals/PERFORMANCE.md")
-	figure := regexp.MustCompile(`up to (\d+ bytes) a device`).FindStringSubmatch(measured)
+	figure := regexp.MustCompile(`up to (\d+ bytes) per device`).FindStringSubmatch(measured)
 	for _, name := range []string{"README.md", "docs/guides/scale.md"} {
 		if figure == nil || !strings.Contains(readFile(t, "../../../"+name), figure[1]+" of memory") {
 			t.Errorf("%s lacks the figure %q", name, figure)
