@@ -187,7 +187,7 @@ func (x *Request) ShowStatus(status int, name, title string, data any) error {
 		p.Notice, p.Lasts = x.notice(), x.Lasts
 	}
 	var out bytes.Buffer
-	if err := x.templates()[name].ExecuteTemplate(&out, frame, p); err != nil {
+	if err := x.templates()[name]().ExecuteTemplate(&out, frame, p); err != nil {
 		return err
 	}
 	x.W.Header().Set("Content-Type", "text/html; charset=utf-8")

@@ -38,15 +38,25 @@ type Site struct {
 	Log        *slog.Logger
 
 	now       func() time.Time
-	templates func() map[string]*template.Template
+	templates func() map[string]lazyTemplate
 }
 
-// NewSite makes a site. Its first page parses all templates, which would take more than half of an empty server's start.
+// lazyTemplate parses a page at its first use.
+type lazyTemplate func() *template.Template
+
+// NewSite makes a site. It parses no templates yet, which would take more than half of an empty server's start.
 // So the test of any page shows what is wrong with one of them.
 func NewSite(c SiteConfig) *Site {
 	return &Site{
 		Name: c.Name, Foot: c.Foot, Nav: c.Nav, NavFoot: c.NavFoot, Frame: c.Frame, Demo: c.Demo, Log: c.Log,
-		now: c.Now, templates: sync.OnceValue(func() map[string]*template.Template { return parseTemplates(c) }),
+		now: c.Now, templates: sync.OnceValue(func() map[string]lazyTemplate { return parseTemplates(c) }),
+	}
+}
+
+// ParseAll parses the pages that were not shown yet, and panics at a faulty template. Each portal's tests call it.
+func (s *Site) ParseAll() {
+	for _, page := range s.templates() {
+		page()
 	}
 }
 
@@ -64,7 +74,7 @@ const Policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src
 var bare = map[string]bool{"login": true, "login-code": true, "setup": true, "starting": true, "again": true}
 
 // parseTemplates reads the pages of this package and of the site, by their names.
-func parseTemplates(c SiteConfig) map[string]*template.Template {
+func parseTemplates(c SiteConfig) map[string]lazyTemplate {
 	own, err := fs.Sub(ownTemplates, "frame")
 	if err != nil {
 		panic("pages: " + err.Error())
@@ -75,10 +85,12 @@ func parseTemplates(c SiteConfig) map[string]*template.Template {
 			parts = template.Must(parts.Parse(text))
 		}
 	}
-	pages := map[string]*template.Template{}
+	pages := map[string]lazyTemplate{}
 	for _, files := range []fs.FS{own, c.Templates} {
 		for name, text := range textsOf(files, "*.html") {
-			pages[strings.TrimSuffix(name, ".html")] = template.Must(template.Must(parts.Clone()).Parse(text))
+			pages[strings.TrimSuffix(name, ".html")] = sync.OnceValue(func() *template.Template {
+				return template.Must(template.Must(parts.Clone()).Parse(text))
+			})
 		}
 	}
 	return pages

@@ -1,0 +1,5 @@
+package customer
+
+import "testing"
+
+func TestTemplatesParse(*testing.T) { New(Config{}).site.ParseAll() }
