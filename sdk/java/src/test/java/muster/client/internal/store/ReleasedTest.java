@@ -17,7 +17,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** The directories that each release has left, with 3 scans unsent. */
 class ReleasedTest {
   static Stream<Path> releases() throws Exception {
-    return Files.list(Path.of("../../internal/testing/released/testdata")).filter(path -> Files.exists(path.resolve("spool")));
+    return Files.list(Path.of("../../internal/testing/released/testdata"))
+        .filter(path -> Files.exists(path.resolve("spool")));
   }
 
   @ParameterizedTest
