@@ -12,6 +12,7 @@ import (
 	"muster/activation/api"
 	"muster/admin"
 	"muster/engine/decider"
+	"muster/internal/freeport"
 	"muster/internal/machine"
 	"muster/internal/remote"
 	"muster/server"
@@ -151,7 +152,7 @@ func (c *Cluster) Close() (err error) {
 }
 
 func (n *node) start() error {
-	s, err := server.Open(n.config)
+	s, err := freeport.Retry(server.Open, n.config)
 	if err != nil {
 		return err
 	}
@@ -187,7 +188,7 @@ func (n *node) serve(ctx context.Context, s *server.Server) error {
 		case !errors.As(err, new(server.RestartError)):
 			return err
 		}
-		if s, err = server.Open(s.Again()); err != nil {
+		if s, err = freeport.Retry(server.Open, s.Again()); err != nil {
 			return err
 		}
 	}

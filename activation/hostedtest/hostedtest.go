@@ -110,7 +110,7 @@ func (v *Vendor) Data() string { return filepath.Join(v.Dir, "activation") }
 
 // StartPortal starts the activation server, at the same addresses each time.
 func (v *Vendor) StartPortal() (err error) {
-	if v.server, err = activation.Start(v.activation); err != nil {
+	if v.server, err = freeport.Retry(activation.Start, v.activation); err != nil {
 		return err
 	}
 	v.Portal = v.server.CustomerURL

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 
 	"muster/admin"
+	"muster/internal/freeport"
 	"muster/internal/remote"
 	"muster/license"
 	"muster/server"
@@ -38,7 +39,7 @@ func (v *Vendor) serverConfig(name string) (server.Config, error) {
 
 // Start starts the server.
 func (s *Server) Start() (err error) {
-	if s.running, err = server.Open(s.Config); err != nil {
+	if s.running, err = freeport.Retry(server.Open, s.Config); err != nil {
 		return err
 	}
 	s.admin, err = remote.Local("muster", s.URL(), filepath.Join(s.Config.Data, admin.TokenFile))

@@ -8,6 +8,9 @@ import (
 	"math/rand/v2"
 	"net"
 	"sync"
+	"time"
+
+	"muster/internal/errno"
 )
 
 // Ports from first on that systems do not give to outgoing connections: Linux begins at
@@ -70,6 +73,27 @@ func try(address string) error {
 		return errors.Join(err, l.Close())
 	}
 	return errors.Join(l.Close(), p.Close())
+}
+
+// releaseTimeout is how long Retry waits for a port.
+const releaseTimeout = 10 * time.Second
+
+// Retry starts a server, and tries again while its port is in use. A child process keeps all sockets of its parent open
+// between fork and exec, so a port that was just closed stays taken while another goroutine starts a program.
+func Retry[Config, Server any](start func(Config) (Server, error), config Config) (Server, error) {
+	deadline := time.Now().Add(releaseTimeout)
+	for {
+		server, err := start(config)
+		if !errors.Is(err, errno.InUse) || time.Now().After(deadline) {
+			return server, err
+		}
+		time.Sleep(10 * time.Millisecond)
+	}
+}
+
+// Listen opens a TCP port as [Retry] does.
+func Listen(address string) (net.Listener, error) {
+	return Retry(func(address string) (net.Listener, error) { return net.Listen("tcp", address) }, address)
 }
 
 // Must is Address for tests.

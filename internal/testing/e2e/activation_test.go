@@ -75,7 +75,7 @@ func (v *vendorSite) startWithNewKey() {
 		v.t.Fatal(err)
 	}
 	v.config.SigningKey = v.key
-	if v.server, err = activation.Start(v.config); err != nil {
+	if v.server, err = freeport.Retry(activation.Start, v.config); err != nil {
 		v.t.Fatal(err)
 	}
 	token, _ := os.ReadFile(filepath.Join(v.config.Data, activation.TokenFile))

@@ -19,6 +19,7 @@ import (
 
 	"muster/admin"
 	"muster/cmd/muster/program"
+	"muster/internal/freeport"
 	"muster/internal/testing/proof"
 	"muster/server"
 )
@@ -149,7 +150,7 @@ func TestAdminTLSFaults(t *testing.T) {
 	w := newWorld(t)
 	w.stop()
 	w.config.AdminCert, w.config.AdminKey = filepath.Join(t.TempDir(), "none.crt"), filepath.Join(w.config.Data, admin.TokenFile)
-	if _, err := server.Open(w.config); err == nil || !strings.Contains(err.Error(), "none.crt") {
+	if _, err := freeport.Retry(server.Open, w.config); err == nil || !strings.Contains(err.Error(), "none.crt") {
 		t.Errorf("a certificate that is not there: %v", err)
 	}
 	w.config.AdminCert, w.config.AdminKey = "", ""

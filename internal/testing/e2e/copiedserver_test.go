@@ -35,7 +35,7 @@ func TestCopiedServer(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.start()
-	copied, err := server.Open(other)
+	copied, err := freeport.Retry(server.Open, other)
 	if err != nil {
 		t.Fatal(err)
 	}

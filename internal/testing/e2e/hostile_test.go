@@ -19,6 +19,7 @@ import (
 	"muster/client"
 	"muster/engine"
 	"muster/engine/catalog"
+	"muster/internal/freeport"
 	"muster/internal/testing/proof"
 	"muster/license"
 	"muster/protocol"
@@ -557,7 +558,7 @@ func identityWithoutItsJournal(t *testing.T, left func(name string) bool) {
 			t.Fatal(err)
 		}
 	}
-	if _, err := server.Open(w.config); !errors.Is(err, storage.ErrLost) {
+	if _, err := freeport.Retry(server.Open, w.config); !errors.Is(err, storage.ErrLost) {
 		t.Fatalf("it starts, or says: %v", err)
 	}
 	dir, err := storage.OpenDir(w.config.Data)

@@ -4,11 +4,9 @@ import (
 	"bytes"
 	"context"
 	"crypto/rand"
-	"errors"
 	"log/slog"
 	"path/filepath"
 	"sync"
-	"syscall"
 	"testing"
 	"time"
 
@@ -17,7 +15,6 @@ import (
 	"muster/engine/catalog"
 	"muster/internal/freeport"
 	"muster/internal/hashcost"
-	"muster/internal/testing/proof"
 	"muster/internal/testing/testclock"
 	"muster/license"
 	"muster/server"
@@ -80,12 +77,9 @@ func newWorldN(t *testing.T, devicesMax uint32) *world {
 	return w
 }
 
-// start opens the server. A program that another test starts at this moment has the sockets of this one until it runs.
 func (w *world) start() {
 	w.t.Helper()
-	var p *server.Server
-	var err error
-	proof.Eventually(w.t.Context(), func() bool { p, err = server.Open(w.config); return !errors.Is(err, syscall.EADDRINUSE) })
+	p, err := freeport.Retry(server.Open, w.config)
 	if err != nil {
 		w.t.Fatal(err)
 	}

@@ -79,7 +79,7 @@ func TestPortalFromAnotherPC(t *testing.T) {
 
 	// A port that is taken at the start keeps no device from being served.
 	c.stop()
-	taken, err := net.Listen("tcp", address)
+	taken, err := freeport.Listen(address)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -29,7 +29,7 @@ var arrows = map[string][]string{
 	"internal/accept":              {"internal/errno"},
 	"internal/testing/allocation":  {},
 	"internal/testing/faults":      {},
-	"internal/freeport":            {},
+	"internal/freeport":            {"internal/errno"},
 	"internal/testing/guest":       {},
 	"internal/testing/released":    {"bench", "client", "cmd/muster/program", "license", "protocol"},
 	".":                            {},

@@ -3,7 +3,6 @@ package remedies
 import (
 	"encoding/json"
 	"errors"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -231,7 +230,7 @@ func openPortal(s *scene) (err error) {
 func losePortalPort(s *scene) error {
 	s.must(openPortal(s))
 	s.must(s.server.Stop())
-	other, err := net.Listen("tcp", s.names["PORT"])
+	other, err := freeport.Listen(s.names["PORT"])
 	s.must(err)
 	s.t.Cleanup(func() { other.Close() })
 	return s.server.Start()
