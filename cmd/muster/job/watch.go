@@ -115,7 +115,7 @@ func (s *seat) regain(ctx context.Context, forServer, forSeat time.Duration) err
 			return cmp.Or(err, s.spool.Reason())
 		case <-time.After(look):
 		}
-		if !queued.Load() && time.Since(began) >= forServer {
+		if !queued.Load() && time.Since(began) >= forServer && !s.licensed() {
 			return fmt.Errorf("no license server has answered in time: %w", s.spool.Reason())
 		}
 	}
