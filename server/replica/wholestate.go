@@ -122,11 +122,15 @@ func (r *Replica) takeState(from cluster.Peer, c net.Conn) {
 // mayReplace finds out whether the state of another node has all final changes of this one, which ends otherwise. A
 // node of an earlier release does not say so.
 func (r *Replica) mayReplace(from cluster.Peer) error {
-	info, ok := r.ask(r.quit, from)
-	if !ok {
-		return errors.New("the node that sends it can't be asked whether it has all changes of this one; it is tried again")
+	askSender := func() ([]cluster.Reign, error) {
+		info, ok := r.ask(r.quit, from)
+		if !ok {
+			return nil, errors.New("the node that sends it can't be asked whether it has all changes of this one; " +
+				"it is tried again")
+		}
+		return info.Reigns, nil
 	}
 	err := cluster.ErrInDoubt
-	r.with(func(m *cluster.Member) { err = m.MayReplace(info.Reigns, r.members.Load().Reigns) })
+	r.with(func(m *cluster.Member) { err = m.MayReplace(askSender, r.members.Load().Reigns) })
 	return err
 }

@@ -90,8 +90,11 @@ func (r *Raft) Reigns(noted []Reign) []Reign {
 	m := Members{Reigns: slices.Clone(noted)}
 	if r.leads {
 		reign := r.Reign()
-		if reign.Index == 0 {
-			reign.Index = math.MaxUint64 // still to come, so it is behind all that another node has
+		switch {
+		case reign.Began == r.config.Log.Last():
+			reign.Index = reign.Began + 1 // still to come: an entry that another node has there is a different one
+		case reign.Index == 0:
+			reign.Index = math.MaxUint64 // not kept any more, so only the first entry can be compared
 		}
 		m.Reign(reign)
 	}

@@ -93,3 +93,33 @@ func TestStateOfNewLeader(t *testing.T) {
 		t.Errorf("a follower refuses a state with the reigns %v, want it taken", reigns)
 	}
 }
+
+// Two nodes are put back to before an election, and elect another leader in the same term. Its log is a part of the
+// first leader's log, since the first entry of a reign is always the same. Its state lacks the later entries. [HA-1]
+func TestStateOfNewLeaderInUsedTerm(t *testing.T) {
+	n := threeVoters(t, 1)
+	snapshots := map[*machine]*simdisk.Disk{}
+	for _, m := range n.nodes {
+		snapshots[m] = m.disk.Clone()
+	}
+	keeper, rest := n.runOnly(n.nodes...)
+	n.propose()
+	n.runOnly(n.nodes...)
+	for _, m := range rest {
+		m.disk = snapshots[m]
+		m.start()
+	}
+	n.final = nil
+	clear(n.leaders)
+	leader, behind := n.runOnly(rest...)
+	if leader.raft.Term() != keeper.raft.Term() {
+		t.Fatalf("the new leader has term %d, want term %d once more", leader.raft.Term(), keeper.raft.Term())
+	}
+	reigns := leader.raft.Reigns(nil)
+	if !keeper.raft.Undoes(reigns, nil) {
+		t.Errorf("a node gives up a final entry for a state with the reigns %v, want a refusal", reigns)
+	}
+	if behind[0].raft.Undoes(reigns, nil) {
+		t.Errorf("a follower refuses a state with the reigns %v, want it taken", reigns)
+	}
+}

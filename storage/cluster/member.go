@@ -141,12 +141,26 @@ func (m *Member) receive(message []byte) error {
 	}
 }
 
+// errOvertaken declines a whole state whose sender may have made further entries since it named its reigns.
+var errOvertaken = errors.New("this node has received newer changes meanwhile; the state is sent again if it is needed")
+
 // MayReplace says whether a whole state may replace this one: see [Raft.Undoes]. Otherwise the member ends with
-// [ErrLacks].
-func (m *Member) MayReplace(reigns, known []Reign) error {
-	err := ErrInDoubt
+// [ErrLacks]. askSender returns the reigns of the state's sender.
+func (m *Member) MayReplace(askSender func() ([]Reign, error), known []Reign) error {
+	var before uint64
+	m.ask(func() { before, _ = m.part.Final() })
+	reigns, err := askSender()
+	if err != nil {
+		return err
+	}
+	err = ErrInDoubt
 	m.ask(func() {
-		if err = nil; m.part.Undoes(reigns, known) {
+		switch final, _ := m.part.Final(); {
+		case !m.part.Undoes(reigns, known):
+			err = nil
+		case final != before:
+			err = errOvertaken
+		default:
 			m.err, err = ErrLacks, ErrLacks
 		}
 	})

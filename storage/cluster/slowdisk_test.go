@@ -1,19 +1,13 @@
 package cluster_test
 
 import (
-	"log/slog"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	pb "go.etcd.io/raft/v3/raftpb"
-	"google.golang.org/protobuf/proto"
-
-	"muster/storage/cluster"
 	"muster/storage/journal"
 	"muster/storage/journal/simdisk"
-	"muster/storage/raftlog"
 )
 
 // slowDisk takes time for each sync.
@@ -47,29 +41,10 @@ func (f slowFile) Sync() error {
 func TestOneSyncForManyMessages(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		disk := &slowDisk{Disk: simdisk.New()}
-		log, err := raftlog.Open(journal.Options{Disk: disk, SegmentBytes: 64 << 10, Inline: true}, 0, 0, nil)
-		if err != nil {
-			t.Fatal(err)
-		}
-		m, err := cluster.NewMember(cluster.RaftConfig{
-			ID: 2, Log: log, Group: cluster.Group{Voters: []uint64{1, 2, 3}}, Logger: slog.New(slog.DiscardHandler),
-			Send: func(uint64, bool, []byte) {}, SendState: func(uint64) {},
-		}, &told{})
-		if err != nil {
-			t.Fatal(err)
-		}
-		go m.Run()
+		m, log := runFollower(t, disk)
 		disk.syncs.Store(0)
 		for i := range uint64(20) {
-			before, term := i, min(i, 1)
-			message, err := proto.Marshal(&pb.Message{
-				Type: pb.MsgApp.Enum(), From: new(uint64(1)), To: new(uint64(2)), Term: new(uint64(1)),
-				Index: &before, LogTerm: &term, Entries: []*pb.Entry{{Index: new(i + 1), Term: new(uint64(1))}},
-			})
-			if err != nil {
-				t.Fatal(err)
-			}
-			m.Receive(message)
+			m.Receive(entryOfLeader(t, i+1, 0))
 			synctest.Wait() // the first one is being stored
 		}
 		time.Sleep(300 * time.Millisecond)
