@@ -89,6 +89,13 @@ func (n *clusterNode) tellOutdated(from *clusterNode) {
 	}
 }
 
+// lacksStart says whether a node will hear that it is outdated, since another one has met a copy of it.
+func (n *clusterNode) lacksStart() bool {
+	return slices.ContainsFunc(n.world.nodes, func(other *clusterNode) bool {
+		return n.file.starts.Lack(other.file.met[n.id])
+	})
+}
+
 // misplaced says whether the others can't reach a process at the address of its node.
 func (n *clusterNode) misplaced() bool { return n.clone || n.world.network.closed[n.machine] > 0 }
 
@@ -162,16 +169,19 @@ func (s story) until(ready func() bool) {
 	}
 }
 
-// beginStory begins the story that is due, once all three nodes take part: with two outdated ones, operators would have
-// to decide. Meanwhile, there are no other misfortunes.
+// beginStory begins the story that is due, once all three nodes take part and any two are a majority. Otherwise an
+// outdated node could stop the cluster until an operator recovers it. Meanwhile, there are no other misfortunes.
 func (w *clusterWorld) beginStory() {
 	leader := w.leader()
-	if w.acked.index == 0 || leader == nil || leader.edit != nil || leader.doubts || len(leader.members.Group.Voters) != 3 {
+	if w.acked.index == 0 || leader == nil || leader.edit != nil || leader.doubts || !leader.knowsThreeVoters() {
+		return
+	}
+	if slices.ContainsFunc(w.nodes, (*clusterNode).lacksStart) {
 		return
 	}
 	others := slices.DeleteFunc(slices.Clone(w.nodes), func(n *clusterNode) bool { return n == leader })
 	for _, n := range others {
-		if n.part == nil || n.file.outdated || n.left || n.removed || n.frozen > 0 || !leader.knows(n.id) {
+		if !n.knowsThreeVoters() || n.file.outdated || n.left || n.removed || n.frozen > 0 || !leader.knows(n.id) {
 			return
 		}
 		if !n.knows(others[0].id) || !n.knows(others[1].id) { // a real node would ask for newer members
@@ -231,10 +241,7 @@ func (w *clusterWorld) cloneNode(s story, _, node, third *clusterNode) {
 // the third node. The original takes its place back once the former leader runs again.
 func (w *clusterWorld) cloneFirst(s story, leader, node, third *clusterNode) {
 	w.clones++
-	for _, n := range w.nodes {
-		n.disks.journal.PowerOffAt(0) // no further fault
-	}
-	s.until(func() bool { return leader.knowsThreeVoters() && node.knowsThreeVoters() && third.knowsThreeVoters() })
+	w.cancelDiskFaults()
 	node.stop()
 	copied := node.copy()
 	copied.clone, node.off = true, never
@@ -250,22 +257,34 @@ func (w *clusterWorld) cloneFirst(s story, leader, node, third *clusterNode) {
 	w.nodes = w.nodes[:copied.machine]
 }
 
+// cancelDiskFaults takes back the faults that a misfortune has scheduled, for a story that needs its nodes to run.
+func (w *clusterWorld) cancelDiskFaults() {
+	for _, n := range w.nodes {
+		n.disks.journal.PowerOffAt(0)
+		n.disks.state.FailAt(simdisk.OpWrite, 0, nil)
+	}
+}
+
 // knowsThreeVoters says whether a node runs, and any two nodes are a majority to it.
 func (n *clusterNode) knowsThreeVoters() bool {
 	return n.part != nil && len(n.members.Group.Voters) == 3 && len(n.members.Group.Before) == 0
 }
 
-// restoreNode puts a node back to a snapshot while the others run. Then the leader loses power.
-func (w *clusterWorld) restoreNode(s story, _, node, _ *clusterNode) {
+// restoreNode puts a node back to a snapshot while the others run. Then the leader loses power. Only the leader knows
+// what the node had acknowledged, so it runs until the node has noticed the loss. restoreBlindly has the other case.
+func (w *clusterWorld) restoreNode(s story, leader, node, _ *clusterNode) {
 	w.restored++
+	w.cancelDiskFaults()
+	leader.frozen = 0
 	snapshot := node.copy()
 	s.wait(w.r.IntN(600))
-	if node.part == nil || node == w.leader() {
+	if node.part == nil || w.leader() == nil || w.leader() == node {
 		return
 	}
+	had := node.store.Log.Last()
 	node.crash()
 	node.putBack(snapshot)
-	s.until(func() bool { return node.part != nil && (node.file.outdated || node.store.Log.Last() >= w.acked.index) })
+	s.until(func() bool { return node.part != nil && (node.file.outdated || node.store.Log.Last() >= had) })
 	if leader := w.leader(); leader != nil {
 		leader.crash()
 		leader.off = w.r.IntN(400)
