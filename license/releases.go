@@ -20,11 +20,12 @@ const (
 	Release5
 	Release6
 	Release7
+	Release8
 )
 
 // Today is the release that this source is, or will become. It moves on after each release, so a feature is tied to the
 // numbered constant of its first release, never to Today. It is only for muster itself.
-const Today = Release7
+const Today = Release8
 
 // releases are their names, and the header fields that each of them was the first one to know; termTable has the
 // fields of items. The last row gets its version and commit when it is released.
@@ -38,7 +39,8 @@ var releases = []struct {
 	Release4: {"0.3.0", "235858c", nil},
 	Release5: {"1.0.0", "df6643f", nil},
 	Release6: {"1.1.0", "032793a", nil},
-	Release7: {},
+	Release7: {"1.2.0", "d1e5aa8", nil},
+	Release8: {},
 }
 
 // String names a release as its programs do, for people.
