@@ -50,6 +50,10 @@ func BuildEnv() []string {
 	return append(os.Environ(), "CGO_ENABLED=0")
 }
 
+// Unoptimized is a flag of "go build" for the programs of earlier releases, which compile a quarter faster with it.
+// Libraries stay optimized, and come from the cache.
+const Unoptimized = "-gcflags=muster/...=-N -l -dwarf=false"
+
 // HighPriority is a command that runs a server ahead of the compilers and other tests. A leader that waits half a second
 // for a processor loses its place, which no test of a cluster expects. Only root may raise a priority; others get nil.
 func HighPriority() []string {

@@ -11,6 +11,7 @@ import (
 
 	"muster/bench"
 	"muster/internal/freeport"
+	"muster/internal/testing/proof"
 )
 
 // makeRelease makes the folder of a release, with programs that it builds of its sources.
@@ -82,7 +83,7 @@ func (s *server) recordCluster(t *testing.T, into string) {
 
 // buildRecorder builds the programs of a source tree, and those that record within it.
 func buildRecorder(dir, tree string) error {
-	packages := []string{"-trimpath", "./cmd/muster", "./cmd/muster-vendor"}
+	packages := []string{"-trimpath", proof.Unoptimized, "./cmd/muster", "./cmd/muster-vendor"}
 	for _, name := range []string{"app", "talk", "crowd"} {
 		at := filepath.Join(tree, "cmd", "released-"+name)
 		defer os.RemoveAll(at)

@@ -97,10 +97,10 @@ var builds sync.Map // of func() error, by version
 
 // build builds the programs of today or of a commit, once.
 func build(version string) error {
-	const script = `if [ "$0" != today ]; then mkdir "$1.src"; git archive "$0" | tar -x -C "$1.src"; cd "$1.src"; fi
-		go build -buildvcs=false -o "$1/" ./cmd/muster ./cmd/muster-vendor`
+	const script = `if [ "$0" != today ]; then mkdir "$1.src"; git archive "$0" | tar -x -C "$1.src"; cd "$1.src"; old=1; fi
+		go build -buildvcs=false ${old:+"$2"} -o "$1/" ./cmd/muster ./cmd/muster-vendor`
 	once, _ := builds.LoadOrStore(version, sync.OnceValue(func() error {
-		cmd := exec.Command("sh", "-ec", script, version, filepath.Join(programs, version))
+		cmd := exec.Command("sh", "-ec", script, version, filepath.Join(programs, version), proof.Unoptimized)
 		cmd.Dir, cmd.Env = "../../..", proof.BuildEnv()
 		if out, err := cmd.CombinedOutput(); err != nil {
 			return fmt.Errorf("the programs of %s: %w\n%s", version, err, out)
