@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"muster/internal/testing/proof"
 )
 
 func metricsPage(t *testing.T, s *servers) *page {
@@ -20,8 +22,17 @@ func metricsPage(t *testing.T, s *servers) *page {
 	maps.Copy(all, scrapedMetrics(s.admin.get(t, "/metrics")))
 	p.metrics(all)
 	p.block("## Metrics of the activation server")
-	p.metrics(scrapedMetrics(s.staff.get(t, "/metrics")))
+	p.metrics(scrapedMetrics(s.staff.metrics(t)))
 	return p
+}
+
+// metrics waits for those of the backups, which a new server has after its first look at them.
+func (p port) metrics(t *testing.T) (text string) {
+	proof.Eventually(t.Context(), func() bool {
+		text = p.get(t, "/metrics")
+		return strings.Contains(text, "# TYPE muster_backup_failed ")
+	})
+	return text
 }
 
 type metric struct {
