@@ -73,6 +73,8 @@ type Config struct {
 	AlertInterval time.Duration
 
 	Presets Presets // for RunPresets; may be empty
+	// ProjectPasswords gives a new project a session password, unless its creator declines [PRJ-8].
+	ProjectPasswords bool
 
 	// MetricsToken asks for a token for /metrics from loopback too.
 	MetricsToken bool
@@ -343,6 +345,8 @@ type LicenseServer interface {
 
 	// Sign signs a message with the server's signing key.
 	Sign(message []byte) []byte
+	// FirstPassword is the session password with which a project begins. It is the same on all nodes.
+	FirstPassword(project string) string
 	// RotateTickets makes a new ticket key at once and returns its number; with endSessions the older keys are
 	// forgotten.
 	RotateTickets(endSessions bool) (epoch uint32, err error)

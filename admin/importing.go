@@ -154,7 +154,7 @@ func (a *shared) requestedLicense(r *http.Request) (incomingLicense, error) {
 }
 
 func (a *licenseFileAPI) importLicenseFile(r *http.Request) (ImportResult, error) {
-	target, err := importTarget(r)
+	to, err := requestedDestination(r)
 	if err != nil {
 		return ImportResult{}, err
 	}
@@ -162,9 +162,9 @@ func (a *licenseFileAPI) importLicenseFile(r *http.Request) (ImportResult, error
 	if err := cmp.Or(err, in.newKey.Confirm(r.URL.Query().Get("trust"))); err != nil {
 		return ImportResult{}, err
 	}
-	var result *catalog.ImportResult
+	var result *imported
 	err = a.Do(r.Context(), func(c *engine.Core) (err error) {
-		result, err = a.importLicense(c, callerName(r), in, target)
+		result, err = a.importLicense(c, callerName(r), in, to)
 		return err
 	})
 	if err != nil {
@@ -173,14 +173,30 @@ func (a *licenseFileAPI) importLicenseFile(r *http.Request) (ImportResult, error
 	return a.importAnswer(r, result)
 }
 
+// destination is where the items of an import go.
+type destination struct {
+	catalog.ImportTarget
+	withPassword *bool // of a new project, see [shared.protect]
+}
+
+// imported is what an import did.
+type imported struct {
+	*catalog.ImportResult
+	newProject bool
+}
+
 // importLicense imports a file and trusts its key, as part of an edit. The audit gets what has changed.
-func (a *shared) importLicense(
-	c *engine.Core, who string, in incomingLicense, target catalog.ImportTarget,
-) (*catalog.ImportResult, error) {
+func (a *shared) importLicense(c *engine.Core, who string, in incomingLicense, to destination) (*imported, error) {
 	before := c.Edit.Current()
-	result, err := c.Edit.ImportLicense(in.ParsedLicense, target)
+	done, err := c.Edit.ImportLicense(in.ParsedLicense, to.ImportTarget)
 	if err != nil {
 		return nil, err
+	}
+	result := &imported{done, done.Project != nil && before.ProjectAt(done.Project.Ordinal) == nil}
+	if result.newProject {
+		if result.Project, err = a.protect(c, result.Project, to.withPassword); err != nil {
+			return nil, err
+		}
 	}
 	if _, known := before.Trusted.Lookup(in.File.KeyID); in.newKey != nil && !known {
 		key := VendorKey{ID: in.File.KeyID, Vendor: in.File.Vendor, Source: "added"}
@@ -206,7 +222,7 @@ func (a *shared) importLicense(
 }
 
 // importAnswer answers a request whose import is durable.
-func (a *shared) importAnswer(r *http.Request, result *catalog.ImportResult) (ImportResult, error) {
+func (a *shared) importAnswer(r *http.Request, result *imported) (ImportResult, error) {
 	cat, err := a.catalog()
 	if err != nil {
 		return ImportResult{}, err
@@ -214,7 +230,24 @@ func (a *shared) importAnswer(r *http.Request, result *catalog.ImportResult) (Im
 	if result.Outcome == catalog.Imported {
 		rest.Created(r)
 	}
-	return importView(cat, result, a.now()), nil
+	view := importView(cat, result.ImportResult, a.now())
+	if result.newProject {
+		view.Warnings = append(view.Warnings, openWarnings(cat, result.Project)...)
+	}
+	return view, nil
+}
+
+// requestedDestination reads the parameters of an import.
+func requestedDestination(r *http.Request) (to destination, err error) {
+	if q := r.URL.Query(); q.Has("withPassword") {
+		wanted, err := web.Flag(q, "withPassword")
+		if err != nil {
+			return to, err
+		}
+		to.withPassword = &wanted
+	}
+	to.ImportTarget, err = importTarget(r)
+	return to, err
 }
 
 // importTarget reads where the items shall go [IMP-1]. Project ids hold a

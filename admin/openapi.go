@@ -88,6 +88,8 @@ var importQuery = rest.Query{
 	rest.Param("name", "The name of the new project; required with project=new."),
 	rest.Param("trust", "The fingerprint of the vendor's key; required if the server does not trust it yet."),
 	keyParam,
+	rest.Param("withPassword", "Whether a new project gets a session password, true or false; "+
+		"default: the setting project-passwords."),
 }
 
 var reportQuery = rest.Query{

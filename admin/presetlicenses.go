@@ -127,7 +127,7 @@ func (p *presets) importDue(c *engine.Core, file incomingLicense) error {
 	}
 	target, err := presetTarget(c.Edit.Current(), file.File)
 	if err == nil {
-		_, err = p.importLicense(c, settingsName, file, target)
+		_, err = p.importLicense(c, settingsName, file, destination{ImportTarget: target})
 	}
 	return err
 }

@@ -50,6 +50,8 @@ type Project struct {
 	DefaultOrder bool     `json:"defaultOrder"`       // the operator did not set the order
 	PasswordSet  bool     `json:"passwordSet"`        // the project has a session password
 	Password     string   `json:"password,omitempty"` // the session password, for tokens of write scope only
+	// The license keys of other projects give access to this one, since it needs no password [PRJ-8].
+	OpenToOthers bool `json:"openToOthers,omitempty"`
 	// Until when the replaced password is still accepted [PRJ-3].
 	OldPasswordUntil time.Time  `json:"oldPasswordUntil,omitzero"`
 	Validation       Validation `json:"validation"` // which applications may use the project
@@ -89,6 +91,8 @@ type NewProject struct {
 	Suffix         string `json:"suffix,omitempty"` // the second part of the id; default: the next free number
 	// Allow an organization without a license here, so that the project has its password before the import.
 	Unlicensed bool `json:"unlicensed,omitempty"`
+	// Whether the project gets a session password; default: the setting project-passwords.
+	WithPassword *bool `json:"withPassword,omitempty"`
 }
 
 // ProjectChange is what PATCH changes; a missing field stays as it is.
@@ -155,11 +159,18 @@ func (a *projectAPI) projectView(p *catalog.Project) Project {
 	return view
 }
 
+// shown is a project as an answer has it, with what follows from the other projects.
+func (a *projectAPI) shown(cat *catalog.Catalog, p *catalog.Project) Project {
+	view := a.projectView(p)
+	view.OpenToOthers = p.IsOpen(a.now()) && !p.Disabled && hasOthers(cat, p)
+	return view
+}
+
 // audited is a project as the audit has it: a changed password shows by its
 // number alone.
 func (a *projectAPI) audited(p *catalog.Project) any {
 	view := a.projectView(p)
-	view.Receipt = "" // it changes with each license file, which has its own entry
+	view.Receipt = ""         // it changes with each license file, which has its own entry
 	for i := range view.Shares {
 		view.Shares[i].Used = 0 // no setting
 	}
@@ -184,19 +195,19 @@ func (a *projectAPI) listProjects(r *http.Request) (ProjectList, error) {
 	}
 	answer := ProjectList{Projects: make([]Project, 0, len(page)), Next: next}
 	for _, p := range page {
-		answer.Projects = append(answer.Projects, a.projectView(p))
+		answer.Projects = append(answer.Projects, a.shown(cat, p))
 	}
 	a.secrets.addPasswords(r, answer.Projects, page)
 	return answer, nil
 }
 
 func (a *projectAPI) showProject(r *http.Request) (Project, error) {
-	_, p, err := a.project(r)
+	cat, p, err := a.project(r)
 	if err != nil {
 		return Project{}, err
 	}
 	rest.Header(r).Set("ETag", projectTag(p))
-	view := []Project{a.projectView(p)}
+	view := []Project{a.shown(cat, p)}
 	a.secrets.addPasswords(r, view, []*catalog.Project{p})
 	return view[0], nil
 }
@@ -215,6 +226,7 @@ func unmodified(r *http.Request, p *catalog.Project) error {
 }
 
 func (a *projectAPI) createProject(r *http.Request, in NewProject) (Project, error) {
+	var cat *catalog.Catalog
 	var p *catalog.Project
 	err := a.Do(r.Context(), func(c *engine.Core) error {
 		organization, err := in.organization(c.Edit.Current())
@@ -224,12 +236,19 @@ func (a *projectAPI) createProject(r *http.Request, in NewProject) (Project, err
 		if p, err = c.Edit.CreateProject(organization, in.Suffix, in.Name); err != nil {
 			return err
 		}
+		if p, err = a.protect(c, p, in.WithPassword); err != nil {
+			return err
+		}
+		cat = c.Edit.Current()
 		return a.record(c, r, "project.create", p.ID, nil, a.audited(p))
 	})
 	if err != nil {
 		return Project{}, err
 	}
-	return a.projectView(p), nil
+	view := []Project{a.shown(cat, p)}
+	view[0].Warnings = openWarnings(cat, p)
+	a.secrets.addPasswords(r, view, []*catalog.Project{p})
+	return view[0], nil
 }
 
 func (a *projectAPI) deleteProject(r *http.Request) error {
@@ -294,6 +313,7 @@ func (a *projectAPI) editProject(r *http.Request, in ProjectChange) (Project, er
 	if err := in.check(); err != nil {
 		return Project{}, err
 	}
+	var cat *catalog.Catalog
 	var before, after *catalog.Project
 	err := a.Do(r.Context(), func(c *engine.Core) (err error) {
 		if before, err = c.Edit.Current().FindProject(r.PathValue("id")); err != nil {
@@ -312,15 +332,19 @@ func (a *projectAPI) editProject(r *http.Request, in ProjectChange) (Project, er
 		if after, err = c.EditProject(before.ID, edit); err != nil {
 			return err
 		}
+		cat = c.Edit.Current()
 		return a.record(c, r, "project.edit", before.ID, a.audited(before), a.audited(after))
 	})
 	if err != nil {
 		return Project{}, err
 	}
 	rest.Header(r).Set("ETag", projectTag(after))
-	view := []Project{a.projectView(after)}
+	view := []Project{a.shown(cat, after)}
 	if before.Password != after.Password {
 		view[0].Warnings = append(view[0].Warnings, keysChanged("the license key of "+after.ID))
+	}
+	if before.Password != "" && after.Password == "" {
+		view[0].Warnings = append(view[0].Warnings, openWarnings(cat, after)...)
 	}
 	if names := after.Validation.Processes; len(names) > 0 && !slices.Equal(names, before.Validation.Processes) {
 		view[0].Warnings = append(view[0].Warnings, ProcessNamesNote)

@@ -40,6 +40,8 @@ type NewActivation struct {
 	NewProject string `json:"newProject,omitempty"` // the name of a new project for the items, instead of project
 	// What happens to newer revisions; default: the earlier choice, or tell.
 	Updates Updates `json:"updates,omitempty"`
+	// Whether a new project gets a session password; default: the setting project-passwords.
+	WithPassword *bool `json:"withPassword,omitempty"`
 }
 
 func (in NewActivation) target() catalog.ImportTarget {
@@ -243,10 +245,10 @@ func (a *activations) activate(r *http.Request, in NewActivation) (ImportResult,
 	if err != nil {
 		return ImportResult{}, err
 	}
-	var result *catalog.ImportResult
+	var result *imported
 	id := file.File.LicenseID
 	err = objects.EditOne(r.Context(), a.kind, id, func(c *engine.Core, o objects.Object[activation]) (err error) {
-		if result, err = a.importLicense(c, callerName(r), file, in.target()); err != nil {
+		if result, err = a.importLicense(c, callerName(r), file, destination{in.target(), in.WithPassword}); err != nil {
 			return err
 		}
 		return a.keep(c, callerName(r), o, file.File, plan.client, in.Updates)

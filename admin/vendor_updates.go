@@ -141,7 +141,7 @@ func (a *activations) take(c *engine.Core, file incomingLicense, allowed Updates
 	if (offer.Kind != offerExtends || allowed == UpdatesTell) && (!harmful || allowed != UpdatesAll) {
 		return offer, nil
 	}
-	_, err := a.importLicense(c, updatesName, file, catalog.ImportTarget{})
+	_, err := a.importLicense(c, updatesName, file, destination{})
 	return Offer{}, err
 }
 

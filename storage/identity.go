@@ -3,7 +3,10 @@ package storage
 import (
 	"crypto/ecdh"
 	"crypto/ed25519"
+	"crypto/hmac"
 	"crypto/rand"
+	"crypto/sha256"
+	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -22,6 +25,8 @@ type Identity struct {
 	HandshakeKey [32]byte // X25519, private
 	TokenKey     [16]byte // keys the PRF of stream tokens
 	Public       license.ServerIdentity
+	// Upgraded says that the server, or its cluster, was set up with a release before 1.3.
+	Upgraded bool
 	// Moved says that this start found another machine than the ones before.
 	Moved bool
 	// Changed names the facts that differ from those in the UUID. The next difference gives the server a new UUID.
@@ -33,6 +38,14 @@ type Identity struct {
 	Losses []int64
 	// Restores are the backups that this directory was made of, one after the other.
 	Restores []Restored
+}
+
+// FirstPassword is the session password with which a project begins [PRJ-8]. It is derived, so a project that is created
+// again after a restore has the same license key.
+func (id *Identity) FirstPassword(project string) string {
+	mac := hmac.New(sha256.New, id.TokenKey[:])
+	mac.Write([]byte("muster project password v1\x00" + project))
+	return base64.RawURLEncoding.EncodeToString(mac.Sum(nil)[:12])
 }
 
 // Restored says that a backup was restored.
@@ -48,6 +61,8 @@ type identityFile struct {
 	SigningKey   []byte          `json:"signingKey"`   // Ed25519 seed, 32 bytes
 	HandshakeKey []byte          `json:"handshakeKey"` // X25519, 32 bytes
 	TokenKey     []byte          `json:"tokenKey"`     // 16 bytes
+	// Recent is missing in the identities of releases before 1.3.
+	Recent bool `json:"recent,omitempty"`
 	// Machines are the machines this directory has run on, hardware mode only.
 	// Coming back to one of them brings its UUID back; the first one that fits counts.
 	Machines []machine.Facts `json:"machines,omitempty"`
@@ -148,7 +163,7 @@ func (d *Dir) Shared() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	shared := identityFile{Mode: f.Mode, TokenKey: f.TokenKey}
+	shared := identityFile{Mode: f.Mode, TokenKey: f.TokenKey, Recent: f.Recent}
 	if f.Mode == license.BindKey {
 		shared.SigningKey, shared.HandshakeKey = f.SigningKey, f.HandshakeKey
 	}
@@ -162,7 +177,7 @@ func (d *Dir) Share(shared []byte) error {
 		return fmt.Errorf("identity of the cluster: %w", err)
 	}
 	f := newIdentity(with.Mode)
-	f.TokenKey = with.TokenKey
+	f.TokenKey, f.Recent = with.TokenKey, with.Recent
 	if with.Mode == license.BindKey {
 		f.SigningKey, f.HandshakeKey = with.SigningKey, with.HandshakeKey
 	}
@@ -181,7 +196,7 @@ func (f *identityFile) identity(digest [32]byte, moved bool) (*Identity, error) 
 	if err := fips.CheckDeviceProtocol(); err != nil {
 		return nil, err
 	}
-	id := &Identity{SigningKey: ed25519.NewKeyFromSeed(f.SigningKey), Moved: moved}
+	id := &Identity{SigningKey: ed25519.NewKeyFromSeed(f.SigningKey), Moved: moved, Upgraded: !f.Recent}
 	copy(id.HandshakeKey[:], f.HandshakeKey)
 	copy(id.TokenKey[:], f.TokenKey)
 	handshake, err := ecdh.X25519().NewPrivateKey(f.HandshakeKey)
@@ -199,7 +214,10 @@ func newIdentity(mode license.Binding) identityFile {
 	if mode == 0 {
 		mode = license.BindHardware
 	}
-	f := identityFile{Mode: mode, New: true, SigningKey: make([]byte, 32), HandshakeKey: make([]byte, 32), TokenKey: make([]byte, 16)}
+	f := identityFile{
+		Mode: mode, New: true, Recent: true,
+		SigningKey: make([]byte, 32), HandshakeKey: make([]byte, 32), TokenKey: make([]byte, 16),
+	}
 	rand.Read(f.SigningKey)
 	rand.Read(f.HandshakeKey)
 	rand.Read(f.TokenKey)

@@ -119,6 +119,9 @@ func (s *Server) NodeAddrs() []license.Address                    { return s.Nod
 func (s *Server) Leader() http.RoundTripper                       { return nil }
 func (s *Server) Sign(message []byte) []byte                      { return ed25519.Sign(s.key, message) }
 
+// FirstPassword differs by project.
+func (s *Server) FirstPassword(project string) string { return "first of " + project }
+
 // Purged is always true: this server has no files.
 func (s *Server) Purged(uint64) bool { return true }
 

@@ -56,7 +56,11 @@ func activate(x *pageRequest) error {
 			return err
 		}
 		var result admin.ImportResult
-		if err := x.api.Change(http.MethodPost, "activations", in, &result); err != nil {
+		err = x.creating(func(withPassword *bool) error {
+			in.WithPassword = withPassword
+			return x.api.Change(http.MethodPost, "activations", in, &result)
+		})
+		if err != nil {
 			return err
 		}
 		return x.imported(&result)

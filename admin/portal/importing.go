@@ -5,6 +5,7 @@ import (
 	"encoding/base64"
 	"net/http"
 	"slices"
+	"strconv"
 
 	"muster/admin"
 	"muster/internal/itemwords"
@@ -211,10 +212,18 @@ func importFile(x *pageRequest) error {
 		if name != "" {
 			project = "new"
 		}
-		query := pages.Query("project", project, "name", name, "trust", form.Get("fingerprint"), "key", files.Key)
-		m := pages.Message{Method: http.MethodPost, Path: "license-files" + query, ContentType: "text/plain", Body: files.License}
 		var result admin.ImportResult
-		if _, err := x.api.Send(m, &result); err != nil {
+		err = x.creating(func(withPassword *bool) error {
+			query := []string{"project", project, "name", name, "trust", form.Get("fingerprint"), "key", files.Key}
+			if withPassword != nil {
+				query = append(query, "withPassword", strconv.FormatBool(*withPassword))
+			}
+			path := "license-files" + pages.Query(query...)
+			m := pages.Message{Method: http.MethodPost, Path: path, ContentType: "text/plain", Body: files.License}
+			_, err := x.api.Send(m, &result)
+			return err
+		})
+		if err != nil {
 			return err
 		}
 		return x.imported(&result)

@@ -135,11 +135,26 @@ func createProject(x *pageRequest) error {
 		form := x.R.PostForm
 		in := admin.NewProject{Name: form.Get("name"), OrganizationID: form.Get("organization"), Suffix: form.Get("suffix")}
 		var made admin.Project
-		if err := x.api.Change(http.MethodPost, "projects", in, &made); err != nil {
+		err := x.creating(func(withPassword *bool) error {
+			in.WithPassword = withPassword
+			return x.api.Change(http.MethodPost, "projects", in, &made)
+		})
+		if err != nil {
 			return err
 		}
-		return x.Done(pages.At("projects", made.ID)+"?tab="+tabItems, "The project "+made.Name+" is created. Add its items now.")
+		notice := "The project " + made.Name + " is created. Add its items now."
+		return x.Done(pages.At("projects", made.ID)+"?tab="+tabItems, notice, forPortal(made.Warnings)...)
 	})
+}
+
+// creating sends a request that may create a project, which gets a password unless the form declines [PRJ-8].
+// A leader of a release before 1.3 refuses the choice. It creates an open project, whose page says so.
+func (x *pageRequest) creating(send func(withPassword *bool) error) error {
+	err := send(new(x.R.PostForm.Get("open") != "yes"))
+	if p := pages.ProblemIn(err); p != nil && p.Field == "withPassword" {
+		return send(nil)
+	}
+	return err
 }
 
 // betweenLines parts the lines of a field; some people write commas.

@@ -55,6 +55,10 @@ func (c *Catalog) resolve(project, organization string) (*Project, protocol.Code
 	return p, protocol.OK
 }
 
+// IsOpen reports whether a device needs no password at a unix second: the project has none, or had none before a grace
+// period that still lasts.
+func (p *Project) IsOpen(now int64) bool { return p.generation("", now) != 0 }
+
 // generation is the generation of the password given, 0 if it is none that is
 // valid [PRJ-3]. Every comparison takes constant time.
 func (p *Project) generation(password string, now int64) (found uint32) {

@@ -58,6 +58,10 @@ func (s licenseServer) Backup(w io.Writer) error {
 	return s.server.Dir.Backup(w, s.server.Store, time.Now(), s.between)
 }
 
+func (s licenseServer) FirstPassword(project string) string {
+	return s.server.Identity.FirstPassword(project)
+}
+
 func (s licenseServer) Purged(erasure uint64) bool { return s.server.Store.Purged(erasure) }
 
 // between runs f while nothing is written to the journal.

@@ -57,6 +57,9 @@ func showProject(t *table, p *admin.Project) {
 	t.row("borrowing", p.Borrowing)
 	showSeatRules(t, p)
 	t.row("password", map[bool]string{true: "set", false: "none"}[p.PasswordSet])
+	if p.OpenToOthers {
+		t.row("open to", "the license keys of all other projects")
+	}
 	t.row("old password until", p.OldPasswordUntil)
 	t.row("created", p.Created)
 	t.row("usage order", map[bool]string{true: "default", false: "set by the operator"}[p.DefaultOrder])
@@ -196,6 +199,9 @@ func (a *connection) createProjectCommand() *cobra.Command {
 		var p admin.Project
 		if err := s.call(http.MethodPost, remote.Path("projects"), &in, &p); err != nil {
 			return err
+		}
+		if rest.Password == nil || *rest.Password == "" {
+			s.notices(p.Warnings)
 		}
 		if rest == (admin.ProjectChange{}) {
 			return s.show(func(t *table) { showProject(t, &p) })

@@ -35,6 +35,7 @@ type serveConfig struct {
 	HTTPProxiedFrom  []string
 	AdminProxiedFrom []string
 	MetricsItems     string
+	Passwords        string
 	Profile          string
 	LogLevel         string
 	LogFormat        string
@@ -66,6 +67,9 @@ func (c *serveConfig) flags(f *pflag.FlagSet) {
 	f.StringSliceVar(&c.Presets.Addresses, "device-address", nil,
 		`address for license keys, such as tcp://licenses.example.com:4808 (default: see "muster address")`)
 	input.Names(f, "vendor-key", "license-file")
+	f.StringVar(&c.Passwords, "project-passwords", "false", "give new projects a session password, so that a license "+
+		"key opens only its own project: true, false, or auto, which is true on servers set up with 1.3 or later")
+	f.Lookup("project-passwords").NoOptDefVal = "true"
 	f.StringVar(&c.Binding, "binding", "hardware", "how a new server is bound: hardware, or key for containers and clusters")
 	f.StringVar(&c.Rebind, "rebind", "", `UUID to take after a part of the machine has changed; "muster status" names it`)
 	f.IntVar(&c.Loops, "loops", c.Loops, "event loops for devices, 1 to 64 (default: one less than the processors)")
@@ -267,6 +271,8 @@ func (c *serveConfig) resolve(f *pflag.FlagSet) error {
 	} else if c.MetricsItems != "all" {
 		faults = append(faults, fmt.Errorf("--metrics-items %q: expected all, or a number from 0 on", c.MetricsItems))
 	}
+	c.ProjectPasswords, err = parsePasswords(c.Passwords)
+	faults = append(faults, err)
 	c.Offline = !c.ContactVendors
 	c.AdminHosts = input.Hosts(c.AdminHosts)
 	if !f.Changed("disk-floor") {
@@ -277,6 +283,18 @@ func (c *serveConfig) resolve(f *pflag.FlagSet) error {
 	}
 	c.Trusted, err = operator.VendorKeys(c.VendorKeys)
 	return errors.Join(append(faults, err)...)
+}
+
+func parsePasswords(text string) (server.Passwords, error) {
+	switch on, err := strconv.ParseBool(text); {
+	case text == "auto":
+		return server.PasswordsAuto, nil
+	case err != nil:
+		return 0, fmt.Errorf("--project-passwords %q: expected true, false or auto", text)
+	case on:
+		return server.PasswordsOn, nil
+	}
+	return server.PasswordsOff, nil
 }
 
 func (c *serveConfig) level() (l slog.Level, err error) {

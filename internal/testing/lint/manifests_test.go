@@ -40,7 +40,7 @@ func manifests(t *testing.T) map[string]any {
 			object  any
 		}{
 			"Service": {"v1", &core.Service{}}, "StatefulSet": {"apps/v1", &apps.StatefulSet{}},
-			"PodDisruptionBudget": {"policy/v1", &policy.PodDisruptionBudget{}},
+			"PodDisruptionBudget": {"policy/v1", &policy.PodDisruptionBudget{}}, "ConfigMap": {"v1", &core.ConfigMap{}},
 		}
 		into, ok := types[kind]
 		if !ok || into.version != version {
