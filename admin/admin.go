@@ -95,6 +95,7 @@ type Admin struct {
 	problems    *problemList
 	keys        *shownKeys
 	events      *listeners
+	budget      web.Budget
 	api         func() http.Handler // without the checks before it
 }
 
@@ -162,9 +163,10 @@ func (a *Admin) Handler() http.Handler { return a.Guarded(a.api()) }
 // OpenHandler is like [Admin.Handler], but takes any host name, and /metrics needs no token.
 func (a *Admin) OpenHandler() http.Handler {
 	mux := http.NewServeMux()
-	mux.Handle("GET /metrics", a.Metrics.Handler(a.Log))
+	metrics := route{Handler: rest.Plain(a.metrics(), plainText), Local: true, Costly: true, ReadOnly: true}
+	mux.HandleFunc("GET /metrics", a.serve(&metrics))
 	mux.Handle("/", a.api())
-	return mux
+	return a.budget.Track(mux)
 }
 
 func (a *Admin) mux() http.Handler { return rest.Mux(a.routes(), a.serve) }
@@ -173,7 +175,7 @@ func (a *Admin) mux() http.Handler { return rest.Mux(a.routes(), a.serve) }
 func (a *Admin) Guarded(next http.Handler) http.Handler {
 	guard := &web.Guard{
 		Hosts: a.Hosts, OtherHost: a.Remote.Name, AllowHost: "muster serve --admin-host", ProxiedFrom: a.ProxiedFrom, AllowProxy: "muster serve --admin-proxied-from",
-		Port: "the admin port", Notices: a.notices, SharedCookies: a.Clustered,
+		Port: "the admin port", Notices: a.notices, SharedCookies: a.Clustered, Budget: &a.budget,
 	}
 	return guard.Before(next)
 }

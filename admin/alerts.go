@@ -38,6 +38,7 @@ func (a *alertAPI) webhookFor(r *http.Request, s *alertSettings) *AlertWebhook {
 func (a *alertAPI) routes() []route {
 	return []route{
 		{Method: "GET", Path: "/api/v1/alerts", Needs: access.ScopeRead, Handler: rest.Gives(a.showAlerts),
+			Costly:  true,
 			Summary: "Show which thresholds are met, and where alerts are sent"},
 		{Method: "PUT", Path: "/api/v1/alerts/thresholds", Needs: access.ScopeWrite,
 			Handler: rest.Reads(a.setThresholds), Summary: "Set the thresholds"},

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -28,6 +29,7 @@ func (a *auditAPI) routes() []route {
 	return []route{
 		{Method: "GET", Path: "/api/v1/audit", Needs: access.ScopeRead, Handler: rest.Gives(a.listAudit),
 			Query:   rest.AuditFilter.With(rest.Before, rest.Limit(auditPage, auditPageMax)),
+			Costly:  true,
 			Summary: "Show who changed what, newest first"},
 		{Method: "GET", Path: "/api/v1/audit/export", Needs: access.ScopeRead,
 			Handler: rest.Plain(a.exportAudit, jsonLines),
@@ -104,6 +106,8 @@ const (
 	eventsEvery = 2 * time.Second
 	// eventsMax bounds the streams: each keeps a connection open.
 	eventsMax = 64
+	// eventsItems is how many items count as a further stream, since each stream keeps their usage.
+	eventsItems = 4096
 	// eventsPatience is how long a reader may take for an event.
 	eventsPatience = 20 * time.Second
 	// eventsQuiet is how many rounds without a change go by before a word shows
@@ -126,9 +130,15 @@ func newListeners() *listeners {
 }
 
 func (a *eventAPI) streamEvents(w http.ResponseWriter, r *http.Request) error {
-	defer a.events.count.Add(-1)
-	if a.events.count.Add(1) > eventsMax {
-		return web.RefuseFor(60, http.StatusServiceUnavailable, "too-many-streams", "%d streams of events are open, which is the limit; try again later", eventsMax)
+	cat, err := a.catalog()
+	if err != nil {
+		return err
+	}
+	weight := int64(1 + cmp.Or(len(r.URL.Query()["item"]), len(cat.Items))/eventsItems)
+	defer a.events.count.Add(-weight)
+	if a.events.count.Add(weight) > eventsMax {
+		return web.RefuseFor(60, http.StatusServiceUnavailable, "too-many-streams",
+			"too many streams of events are open; try again later")
 	}
 	first, err := a.snapshot(r)
 	if err != nil {

@@ -425,6 +425,6 @@ func (a *Admin) Forwarded() http.Handler {
 			return
 		}
 		r.RemoteAddr = r.Header.Get(forwardedFrom)
-		a.api().ServeHTTP(w, r.WithContext(access.Vouch(web.ShareCookies(r.Context()), who)))
+		a.budget.Track(a.api()).ServeHTTP(w, r.WithContext(access.Vouch(web.ShareCookies(r.Context()), who)))
 	})
 }

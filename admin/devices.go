@@ -31,6 +31,7 @@ func (a *deviceAPI) routes() []route {
 			Handler:  rest.Plain(a.showRefused, RefusedDevices{}),
 			Query:    deviceFilterQuery.With(rest.Limit(devicesPage, devicesPageMax), rest.Format),
 			OnLeader: true, Leaderless: true,
+			Costly:  true,
 			Summary: "List the devices that were refused in the last 7 days, and not served since"},
 		{Method: "GET", Path: "/api/v1/devices/{uuid}", Needs: access.ScopeRead, Handler: rest.Gives(a.showDevice),
 			Summary: "Show a device: its applications and seats"},

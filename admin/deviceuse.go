@@ -17,6 +17,7 @@ func (a *deviceUseAPI) routes() []route {
 	return []route{
 		{Method: "GET", Path: "/api/v1/device-use", Needs: access.ScopeRead,
 			Handler: rest.Plain(a.showAll, UseByDevice{}), Query: deviceUseQuery,
+			Costly:  true,
 			Summary: "List the uses, seat time, waiting time and refusals of each device in a period"},
 		{Method: "GET", Path: "/api/v1/devices/{uuid}/use", Needs: access.ScopeRead,
 			Handler: rest.Plain(a.showOne, UseByDevice{}), Query: rest.Query{rest.Format},

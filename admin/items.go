@@ -23,7 +23,8 @@ type itemAPI struct{ *shared }
 func (a *itemAPI) routes() []route {
 	return []route{
 		{Method: "GET", Path: "/api/v1/items", Needs: access.ScopeRead, Handler: rest.Gives(a.listItems),
-			Query: itemsQuery,
+			Query:  itemsQuery,
+			Costly: true,
 			Summary: "List the license items: all, those of a project, those that could be added to one, " +
 				"or one by its name"},
 		{Method: "GET", Path: "/api/v1/items/{licenseId}/{itemId}", Needs: access.ScopeRead,
@@ -31,6 +32,7 @@ func (a *itemAPI) routes() []route {
 		{Method: "GET", Path: "/api/v1/items/{licenseId}/{itemId}/seats", Needs: access.ScopeRead,
 			Handler: rest.Gives(a.showHolders),
 			Query:   rest.Query{rest.Limit(holdersPage, devicesPageMax)},
+			Costly:  true,
 			Summary: "Show who holds the seats of an item, unused the longest first"},
 		{Method: "GET", Path: "/api/v1/items/{licenseId}/{itemId}/queue", Needs: access.ScopeRead,
 			Handler:  rest.Gives(a.showQueue),

@@ -18,7 +18,8 @@ type licenseFileAPI struct{ *shared }
 func (a *licenseFileAPI) routes() []route {
 	return []route{
 		{Method: "GET", Path: "/api/v1/license-files", Needs: access.ScopeRead, Handler: rest.Gives(a.listLicenseFiles),
-			Query: rest.Query{archivedParam}, Summary: "List the imported license files, or those in the archive"},
+			Query: rest.Query{archivedParam}, Costly: true,
+			Summary: "List the imported license files, or those in the archive"},
 		{Method: "POST", Path: "/api/v1/license-files", Needs: access.ScopeWrite,
 			Handler: rest.Gives(a.importLicenseFile).Taking(licenseFileBody), MayCreate: true,
 			Query: importQuery, BodyMax: fileMax + multipartMax,

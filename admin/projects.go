@@ -27,6 +27,7 @@ func (a *projectAPI) routes() []route {
 	return []route{
 		{Method: "GET", Path: "/api/v1/projects", Needs: access.ScopeRead, Handler: rest.Gives(a.listProjects),
 			Query:   rest.Query{archivedParam, rest.After, listLimit},
+			Costly:  true,
 			Summary: "List the projects, or those in the archive"},
 		{Method: "POST", Path: "/api/v1/projects", Needs: access.ScopeWrite, Handler: rest.JSON(a.createProject),
 			Status: 201, Summary: "Create a project"},
@@ -170,7 +171,7 @@ func (a *projectAPI) shown(cat *catalog.Catalog, p *catalog.Project) Project {
 // number alone.
 func (a *projectAPI) audited(p *catalog.Project) any {
 	view := a.projectView(p)
-	view.Receipt = ""         // it changes with each license file, which has its own entry
+	view.Receipt = "" // it changes with each license file, which has its own entry
 	for i := range view.Shares {
 		view.Shares[i].Used = 0 // no setting
 	}

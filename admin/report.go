@@ -20,7 +20,8 @@ type reportAPI struct {
 func (a *reportAPI) routes() []route {
 	return []route{
 		{Method: "GET", Path: "/api/v1/report", Needs: access.ScopeRead, Handler: rest.Plain(a.showReport, Report{}),
-			Query: reportQuery,
+			Query:  reportQuery,
+			Costly: true,
 			Summary: "Report the usage of a month, a quarter, a year or the licenses' terms, with forecasts " +
 				"and advice; item may be repeated"},
 	}

@@ -248,6 +248,7 @@ func (a *healthAPI) routes() []route {
 				"follows its leader is ready too"},
 		{Method: "GET", Path: "/metrics", Needs: access.ScopeMetrics, Handler: rest.Plain(a.metrics(), plainText),
 			Query:   rest.Query{rest.Param("name[]", "Only the metric with this name. It may be repeated.")},
+			Costly:  true,
 			Summary: "Show the metrics for Prometheus"},
 	}
 }
@@ -260,7 +261,7 @@ func (a *healthAPI) ready(w http.ResponseWriter, r *http.Request) error {
 	return web.WriteText(w, http.StatusOK, []byte("ready\n"))
 }
 
-func (a *healthAPI) metrics() func(http.ResponseWriter, *http.Request) error {
+func (a *shared) metrics() func(http.ResponseWriter, *http.Request) error {
 	handler := a.Metrics.Handler(a.Log)
 	return func(w http.ResponseWriter, r *http.Request) error {
 		handler.ServeHTTP(w, r)

@@ -16,6 +16,7 @@ func (a *statisticAPI) routes() []route {
 		{Method: "GET", Path: "/api/v1/statistics", Needs: access.ScopeRead,
 			Handler: rest.Plain(a.showStatistics, Statistics{}),
 			Query:   statisticsQuery,
+			Costly:  true,
 			Summary: "Show a measure over time"},
 		{Method: "GET", Path: "/api/v1/totals", Needs: access.ScopeRead, Handler: rest.Gives(a.showTotals),
 			Query:   rest.Query{projectParam, itemParam},

@@ -24,6 +24,7 @@ func (s *Server) customerListRoutes() []route {
 	return []route{
 		{Method: "GET", Path: "/api/v1/customers", Needs: access.Auditor, Handler: plain(listCustomers, CustomerList{}),
 			Query:   customersQuery,
+			Costly:  true,
 			Summary: "List or search customers, newest first"},
 		{Method: "GET", Path: "/api/v1/customers/{organization}", Needs: access.Auditor, Handler: view(showCustomer),
 			Summary: "Show a customer"},

@@ -20,6 +20,7 @@ func (s *Server) entitlementRoutes() []route {
 		{Method: "GET", Path: "/api/v1/entitlements", Needs: access.Auditor,
 			Handler: plain(listEntitlements, EntitlementList{}),
 			Query:   entitlementsQuery,
+			Costly:  true,
 			Summary: "List or search entitlements, newest first"},
 		{Method: "POST", Path: "/api/v1/entitlements", Needs: access.Issuer, Handler: change(makeEntitlement),
 			Status: 201, Summary: "Create an entitlement, and its customer if needed; a repeated order returns the existing entitlement"},

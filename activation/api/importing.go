@@ -45,6 +45,9 @@ func (x *apiRequest) importTable(t *tables.Kind) (err error) {
 	if x.body, err = io.ReadAll(x.r.Body); err != nil {
 		return err
 	}
+	if err := web.Reserve(x.r.Context()); err != nil {
+		return err
+	}
 	table, err := t.Read(x.body, x.r.URL.Query())
 	if err != nil {
 		return err

@@ -76,7 +76,7 @@ func (s *Server) customerRoutes() []route {
 			Handler: changeReadingAfter(opened.readHostCounts, activateByCustomer),
 			Summary: "Activate for servers, or move to others"},
 		{Method: "POST", Path: "/api/v1/licenses/{license}/statements", Needs: codeHolder,
-			Handler: withStatement(takeStatementOfCustomer), BodyMax: StatementMax,
+			Handler: opened.receiveStatement(), BodyMax: StatementMax,
 			Summary: "Give the vendor a usage statement"},
 		{Method: "POST", Path: "/api/v1/licenses/{license}/server-contacts", Needs: codeHolder,
 			Handler: changeReading(noteServerContact), Summary: "Tell the vendor which revision a server has"},
@@ -148,14 +148,6 @@ func previewByCustomer(x *apiRequest, tx *store.Tx, read rest.Reader[Activation]
 
 func activateByCustomer(x *apiRequest, tx *store.Tx, read rest.Reader[Activation]) (*Binding, error) {
 	return x.activateOwn(tx, read, false)
-}
-
-func takeStatementOfCustomer(x *apiRequest, tx *store.Tx) (Statement, error) {
-	row, err := x.openedEntitlement(tx)
-	if err != nil {
-		return Statement{}, err
-	}
-	return x.takeStatement(tx, &row.V)
 }
 
 func (x *apiRequest) activateOwn(tx *store.Tx, read rest.Reader[Activation], preview bool) (*Binding, error) {

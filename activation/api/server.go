@@ -66,6 +66,7 @@ type Server struct {
 	metrics  http.Handler
 	useTurns turns
 	repeats  repeats
+	budget   web.Budget
 
 	trialSenders chan struct{} // a semaphore
 	lastRetried  int64         // the id of an undelivered order, see followUpOrders
@@ -146,7 +147,7 @@ func (s *Server) Guarded(next http.Handler) http.Handler { return s.guard().Befo
 func (s *Server) guard() *web.Guard {
 	return &web.Guard{
 		Hosts: s.Hosts, AllowHost: "muster-vendor serve --host", ProxiedFrom: s.ProxiedFrom, AllowProxy: "muster-vendor serve --proxied-from",
-		Port: "the activation server", Notices: s.notices,
+		Port: "the activation server", Notices: s.notices, Budget: &s.budget,
 	}
 }
 
@@ -186,7 +187,9 @@ func (s *Server) serve(rt *route) http.HandlerFunc {
 func (x *apiRequest) enter() (err error) {
 	x.r.Body = http.MaxBytesReader(x.w, x.r.Body, x.route.Limit(bodyMax))
 	if x.route.Needs == codeHolder {
-		err = x.enterCustomer()
+		if err = x.enterCustomer(); err == nil {
+			web.NameCaller(x.r.Context(), string(codeHolder), x.who.Who())
+		}
 	} else if x.who, err = x.access.Authorize(accounts.Scope(x.neededRole()), x.r); err == nil {
 		x.r = x.r.WithContext(x.who.With(x.r.Context()))
 	}

@@ -39,6 +39,7 @@ func (s *Server) signerRoutes() []route {
 			Query: pageQuery, Summary: "Show every signature, newest first"},
 		{Method: "GET", Path: "/api/v1/signatures/export", Needs: access.Auditor,
 			Handler: plain(exportLog(store.Signatures), jsonLines),
+			Costly:  true,
 			Summary: "Export the log of signatures as it was written, oldest first"},
 	}
 }
@@ -50,6 +51,7 @@ func (s *Server) auditRoutes() []route {
 			Summary: "Show who changed what, newest first"},
 		{Method: "GET", Path: "/api/v1/audit/export", Needs: access.Auditor,
 			Handler: plain(exportLog(store.Audit), jsonLines),
+			Costly:  true,
 			Summary: "Export the audit as it was written, oldest first"},
 	}
 }

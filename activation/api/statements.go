@@ -1,6 +1,7 @@
 package api
 
 import (
+	"net/http"
 	"slices"
 	"time"
 
@@ -53,10 +54,10 @@ type StatementList struct {
 func (s *Server) statementRoutes() []route {
 	return []route{
 		{Method: "GET", Path: "/api/v1/entitlements/{license}/statements", Needs: access.Auditor,
-			Handler: view(listStatements),
+			Handler: view(listStatements), Costly: true,
 			Summary: "Show an entitlement's usage, from the newest usage statements of its servers"},
 		{Method: "POST", Path: "/api/v1/entitlements/{license}/statements", Needs: access.Support,
-			Handler: withStatement(takeStatement), BodyMax: StatementMax,
+			Handler: finder(namedEntitlement).receiveStatement(), BodyMax: StatementMax,
 			Summary: "Check a usage statement against the last one, and keep it"},
 	}
 }
@@ -92,14 +93,30 @@ func statementsOf(tx *store.Tx, e *sale.Record) ([]store.Row[statement], error) 
 	return statements.All(tx, "server IN (SELECT value FROM json_each((SELECT doc FROM entitlements WHERE license = ?), '$.servers')) ORDER BY doc ->> '$.received' DESC, id DESC", e.License)
 }
 
-// withStatement is a handler for a change whose body is a usage statement.
-func withStatement(f func(*apiRequest, *store.Tx) (Statement, error)) rest.Handler {
-	return changeAfter(readStatement, f).Taking(plainText)
+// receiveStatement is the handler of a usage statement. It finds the license before it reads the large body.
+func (find finder) receiveStatement() rest.Handler {
+	h := changeAfter(readStatement, find.takeStatement).Taking(plainText)
+	receive := h.Serve
+	h.Serve = func(w http.ResponseWriter, r *http.Request) error {
+		x := requestOf(r)
+		err := x.Store.Read(r.Context(), func(tx *store.Tx) error {
+			_, err := find(x, tx)
+			return err
+		})
+		if err != nil {
+			return err
+		}
+		return receive(w, r)
+	}
+	return h
 }
 
 // readStatement reads the body as a statement.
 func readStatement(x *apiRequest) (err error) {
 	if err := web.CheckContentType(x.r, "text/plain"); err != nil {
+		return err
+	}
+	if err := web.Reserve(x.r.Context()); err != nil {
 		return err
 	}
 	if x.statement, err = ledger.Parse(x.body); err != nil {
@@ -109,8 +126,8 @@ func readStatement(x *apiRequest) (err error) {
 	return err
 }
 
-func takeStatement(x *apiRequest, tx *store.Tx) (Statement, error) {
-	row, err := sale.RecordOf(tx, x.r.PathValue("license"))
+func (find finder) takeStatement(x *apiRequest, tx *store.Tx) (Statement, error) {
+	row, err := find(x, tx)
 	if err != nil {
 		return Statement{}, err
 	}

@@ -73,6 +73,7 @@ func (s *Server) usageRoutes() []route {
 	return []route{
 		{Method: "GET", Path: "/api/v1/usage", Needs: access.Auditor, Handler: plain(listUsage, UsageList{}),
 			Query:   usageQuery,
+			Costly:  true,
 			Summary: "List the licenses that are too small or hardly used, according to usage statements"},
 	}
 }

@@ -128,6 +128,7 @@ func Vouch(ctx context.Context, who accounts.Caller) context.Context {
 // Authorize identifies the caller and checks the scope.
 func (c *Control) Authorize(wanted Scope, r *http.Request) (accounts.Caller, error) {
 	if who, ok := r.Context().Value(vouchedKey{}).(accounts.Caller); ok {
+		web.NameCaller(r.Context(), string(who.Scope), who.Who())
 		return who, nil
 	}
 	if wanted == ScopeMetrics && !c.metricsToken && web.FromLoopback(r) && r.Header.Get("Authorization") == "" {

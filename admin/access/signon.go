@@ -34,9 +34,13 @@ func (c *Control) SignOn(ctx context.Context, who SignedOn) (session accounts.Ne
 	}
 	err = c.store.Write(ctx, func(tx accounts.Tx) error {
 		account, err := c.updateSignedOn(tx, name, who)
-		if err == nil && account != nil {
-			session, err = c.AddSession(tx, account, accounts.SignedOnLife, false)
+		if err != nil || account == nil {
+			return err
 		}
+		if err := c.SpendLogin(account); err != nil {
+			return err
+		}
+		session, err = c.AddSession(tx, account, accounts.SignedOnLife, false)
 		return err
 	})
 	if err == nil && who.Role == "" {

@@ -95,7 +95,7 @@ func uploaded(r *http.Request) (files admin.ImportFiles, err error) {
 	switch {
 	case pages.KindOf(err) == "too-large":
 		return files, refuse("The file is larger than a license file may be (1 MiB). It is probably another file.")
-	case pages.ProblemIn(err) != nil:
+	case pages.KindOf(err) != "":
 		return files, err
 	case len(texts) == 0:
 		return files, refuse("Choose the license file that the vendor sent.")

@@ -249,11 +249,15 @@ func (c *Control) OwnAccount(r *http.Request) (Account, error) {
 	return account.View(), nil
 }
 
-// SetZone sets the time zone in which the caller sees times; "" is that of the server.
+// SetZone sets the time zone in which the caller sees times; "" is that of the server. The audit leaves that out.
 func (c *Control) SetZone(r *http.Request, zone string) error {
-	return c.changeOwn(r.Context(), func(account *StoredAccount) error {
+	return c.store.Write(r.Context(), func(tx Tx) error {
+		account, err := c.own(r.Context(), tx)
+		if err != nil {
+			return err
+		}
 		account.Zone = zone
-		return nil
+		return tx.Accounts.Put(account)
 	})
 }
 
@@ -265,6 +269,9 @@ func (c *Control) changeOwn(ctx context.Context, change func(*StoredAccount) err
 			return err
 		}
 		if err := change(account); err != nil {
+			return err
+		}
+		if err := c.spend(c.ownChanges, account); err != nil {
 			return err
 		}
 		return putAccount(tx, account, Entry{Who: account.Name, What: AccountLogin})

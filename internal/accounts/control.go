@@ -62,6 +62,8 @@ type Control struct {
 	hashing    hashing
 	guesses    *guesses
 	challenges *challenges
+	ownChanges *allowance
+	logins     *allowance
 	ticketKey  string // see [Control.ticket]
 }
 
@@ -71,6 +73,8 @@ func New(policy Policy, store Store, config Config) *Control {
 		Config: config, policy: policy, store: store, hashing: make(hashing, hashingMax),
 		guesses:    &guesses{accounts: web.Backoff{Free: AccountFree, WaitMax: AccountWaitMax}},
 		challenges: &challenges{open: map[string]challenge{}},
+		ownChanges: &allowance{limit: OwnChangesMax, what: "changes of its password, app and passkeys"},
+		logins:     &allowance{limit: LoginsMax, what: "logins"},
 		ticketKey:  NewSecret(""),
 	}
 }
@@ -142,6 +146,7 @@ func (c *Control) Authorize(wanted Scope, r *http.Request) (Caller, error) {
 		return who, err
 	}
 	web.KnowCaller(r.Context())
+	web.NameCaller(r.Context(), string(who.Scope), who.Who())
 	if slices.Index(c.policy.Scopes, who.Scope) < slices.Index(c.policy.Scopes, wanted) {
 		return who, web.Refuse(http.StatusForbidden, "forbidden", "%q has %s %s; this needs %s %s",
 			who.Name, c.policy.ScopeWord, who.Scope, c.policy.ScopeWord, wanted)

@@ -89,6 +89,9 @@ func (c *Control) ChangePassword(r *http.Request, in PasswordChange) (NewSession
 		return NewSession{}, err
 	}
 	return c.beginSession(r.Context(), account, func(tx Tx, current *StoredAccount) error {
+		if err := c.spend(c.ownChanges, current); err != nil {
+			return err
+		}
 		current.Password, current.Changed = hash, c.Unix()
 		return SaveAccount(tx, current, Entry{Who: current.Name, What: AccountPassword})
 	})
@@ -107,6 +110,9 @@ func (c *Control) beginSession(
 		if current == nil || current.Password != checked.Password {
 			return NewSession{}, web.Refuse(http.StatusForbidden, "wrong-login",
 				"the account %q was changed or removed at this moment; log in with its new password", checked.Name)
+		}
+		if err := c.SpendLogin(current); err != nil {
+			return NewSession{}, err
 		}
 		if err := first(tx, current); err != nil {
 			return NewSession{}, err

@@ -159,10 +159,11 @@ func fieldsOf(view any) (map[string]json.RawMessage, error) {
 
 // Verified is what Verify found.
 type Verified struct {
-	Entries     int    `json:"entries"`
-	First, Last uint64 `json:"-"`
-	Head        string `json:"head"`               // hash of the last entry
-	Redacted    int    `json:"redacted,omitempty"` // entries that erasures have changed
+	Entries     int       `json:"entries"`
+	First, Last uint64    `json:"-"`
+	Began       time.Time `json:"-"`                  // of the first entry
+	Head        string    `json:"head"`               // hash of the last entry
+	Redacted    int       `json:"redacted,omitempty"` // entries that erasures have changed
 }
 
 // Verify checks an exported audit: that every line is the one after the
@@ -184,7 +185,7 @@ func Verify(data []byte) (Verified, error) {
 		case i == 0 && entry.Number == 1 && entry.Previous != hex.EncodeToString(make([]byte, sha256.Size)):
 			return v, fmt.Errorf("line 1: the first entry of all names an entry before it")
 		case i == 0:
-			v.First = entry.Number
+			v.First, v.Began = entry.Number, entry.Time
 		case entry.Number != v.Last+1:
 			return v, fmt.Errorf("line %d: entry %d follows entry %d; those between are missing", i+1, entry.Number, v.Last)
 		case entry.Previous != v.Head:

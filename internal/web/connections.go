@@ -3,20 +3,19 @@ package web
 import (
 	"cmp"
 	"context"
-	"crypto/tls"
 	"net"
 	"net/http"
 	"net/netip"
-	"runtime"
 	"sync"
-	"sync/atomic"
 	"time"
 )
 
 // Connections bounds how many connections an HTTP server has. When all are taken, a new one takes the place of
 // another, which is closed: first one without a login, from the network that has most of them, rather idle than
-// active, rather old than new; then an idle one with a login. So idle connections can't keep others out. A
-// connection is never closed while it serves a request with a login.
+// active, rather old than new; then an idle one with a login. So idle connections can't keep others out.
+//
+// Requests with a login are spared while they take up to three quarters of the connections. Beyond that, the caller
+// with the most of them loses its oldest one [OPS-6]. Brief requests are always spared.
 type Connections struct {
 	Max   int
 	Known []netip.Prefix // networks of proxies, whose connections count as logged in: they speak for many
@@ -32,6 +31,7 @@ type Connections struct {
 	unauthenticated map[netip.Prefix]int // connections from each network
 	known           int                  // connections with a login
 	count           uint64
+	weight          int // of all unfinished requests, in bytes
 }
 
 // conn is an open connection.
@@ -46,6 +46,10 @@ type conn struct {
 	since  time.Time
 	faults int // requests that were refused, see Fault
 	turn   turn
+
+	caller string // of the request under way, see NameCaller
+	began  uint64 // counts up with each request
+	weight int    // of its unfinished requests, in bytes
 }
 
 // Listen wraps l so that the server's connections stay within the bound. Call it before the
@@ -145,8 +149,7 @@ func (cs *Connections) admit(accepted net.Conn) net.Conn {
 		if leaves == nil {
 			return nil
 		}
-		cs.remove(leaves)
-		_ = leaves.Conn.Close()
+		cs.drop(leaves)
 	}
 	cs.count++
 	c := &conn{Conn: accepted, of: cs, source: source, number: cs.count, since: time.Now()}
@@ -169,13 +172,23 @@ func (cs *Connections) first() (first *conn) {
 	if 2*cs.known >= len(cs.open) {
 		spared = spared.Add(-cs.Grace)
 	}
+	var busy []*conn
 	for c := range cs.open {
-		if !(c.known && c.active) && (first == nil || cs.before(c, first, spared) < 0) {
-			first = c
+		switch {
+		case !c.known || !c.active:
+			if first == nil || cs.before(c, first, spared) < 0 {
+				first = c
+			}
+		case !cs.Brief:
+			busy = append(busy, c)
 		}
-		if seen++; seen >= looks && first != nil {
+		seen++
+		if seen >= looks && (first != nil || !cs.Brief) {
 			break
 		}
+	}
+	if 4*len(busy) > 3*seen {
+		return oldestOfHeaviest(busy)
 	}
 	return first
 }
@@ -198,10 +211,16 @@ func falseFirst(a, b bool) int {
 	return 1
 }
 
+func (cs *Connections) drop(c *conn) {
+	cs.remove(c)
+	_ = c.Conn.Close()
+}
+
 func (cs *Connections) remove(c *conn) {
 	if _, ok := cs.open[c]; ok {
 		cs.markKnown(c) // takes it out of the count
 		cs.known--
+		cs.weight -= c.weight
 		delete(cs.open, c)
 	}
 }
@@ -303,86 +322,5 @@ func (cs *Connections) closeIdle() {
 		if !c.active {
 			_ = c.Conn.Close()
 		}
-	}
-}
-
-// turns bounds the cost of unauthenticated HTTP/2 connections: each waits before it works off what it
-// has read, so that all of them get a quarter of the processors' time for that, and about as much
-// for their answers. A few bytes make a stream, and a stream costs about 50 us: without turns, a
-// flood of streams holds up all else that the process does. It is a generic cell rate algorithm
-// whose cells are as long as the work took.
-type turns struct {
-	mu   sync.Mutex
-	next time.Time // when the work so far is paid for
-}
-
-const (
-	turnsShare = 4                    // one of so many parts of the processors' time
-	turnsAhead = 2 * time.Millisecond // a page with what it needs doesn't wait
-	turnUsual  = 50 * time.Microsecond
-)
-
-// take waits for a turn and counts it as a usual one; the next one may begin meanwhile.
-func (t *turns) take() {
-	t.mu.Lock()
-	now := time.Now()
-	if t.next.Before(now) {
-		t.next = now
-	}
-	wait := t.next.Sub(now) - turnsAhead
-	t.pay(turnUsual)
-	t.mu.Unlock()
-	time.Sleep(wait)
-}
-
-// took says how long a turn was.
-func (t *turns) took(work time.Duration) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.pay(work - turnUsual)
-}
-
-func (t *turns) pay(work time.Duration) {
-	t.next = t.next.Add(turnsShare * work / time.Duration(runtime.NumCPU()))
-}
-
-// http2Clear is what HTTP/2 in clear begins with, and no request of HTTP/1.
-const http2Clear = "PRI "
-
-// turn is a connection's part in turns.
-type turn struct {
-	start  []byte      // the first bytes, as many as http2Clear has
-	secure sync.Once   // to ask TLS for the protocol
-	http2  atomic.Bool // the connection speaks HTTP/2
-	began  time.Time   // zero: it has no turn
-}
-
-// beginTurn waits for a turn to work off what was read. HTTP/2 does that before it reads on, so
-// a turn lasts from one Read to the next.
-func (c *conn) beginTurn(read []byte) {
-	t := &c.turn
-	if more := len(http2Clear) - len(t.start); more > 0 {
-		t.start = append(t.start, read[:min(len(read), more)]...)
-		if string(t.start) == http2Clear {
-			t.http2.Store(true)
-		}
-	}
-	if len(read) > 0 && t.http2.Load() && !c.isKnown() {
-		c.of.turns.take()
-		t.began = time.Now()
-	}
-}
-
-func (c *conn) endTurn() {
-	if t := &c.turn; !t.began.IsZero() {
-		c.of.turns.took(time.Since(t.began))
-		t.began = time.Time{}
-	}
-}
-
-// askProtocol finds out whether a connection under TLS speaks HTTP/2, once the handshake is done.
-func (c *conn) askProtocol(outer net.Conn) {
-	if secure, ok := outer.(*tls.Conn); ok {
-		c.turn.secure.Do(func() { c.turn.http2.Store(secure.ConnectionState().NegotiatedProtocol == "h2") })
 	}
 }

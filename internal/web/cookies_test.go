@@ -25,7 +25,7 @@ func TestCookiesOfSeveralServers(t *testing.T) {
 		r.Host = c.host
 		r.Header.Set("Cookie", c.cookies)
 		got := ""
-		guard := &Guard{Hosts: []string{"node"}, SharedCookies: strings.HasPrefix(c.host, "node")}
+		guard := &Guard{Budget: &Budget{}, Hosts: []string{"node"}, SharedCookies: strings.HasPrefix(c.host, "node")}
 		guard.Before(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 			if cookie, err := r.Cookie("session"); err == nil {
 				got = cookie.Value

@@ -29,6 +29,7 @@ type Guard struct {
 	ProxiedFrom []netip.Prefix
 	AllowProxy  string
 	Notices     *notices.Log // where refusals are logged
+	Budget      *Budget      // of the server
 	// SharedCookies says that the nodes of a cluster have one login, also on several ports of a host.
 	SharedCookies bool
 	// AnyOrigin is the pattern of a route that pages of every origin may call, since it reads no cookie; "" for none.
@@ -44,7 +45,7 @@ func (g *Guard) Before(next http.Handler) http.Handler {
 	if g.AnyOrigin != "" {
 		origins.AddInsecureBypassPattern(g.AnyOrigin)
 	}
-	next = origins.Handler(next)
+	next = origins.Handler(g.Budget.Track(next))
 	return g.addressed(secured(g.hostChecked(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		next.ServeHTTP(w, g.plainCookies(r))
 	}))))

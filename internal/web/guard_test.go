@@ -16,7 +16,8 @@ import (
 func guarded(r *http.Request) (*httptest.ResponseRecorder, string) {
 	var log strings.Builder
 	g := &Guard{
-		Hosts: []string{"licenses.example.com", "büro.example"}, AllowHost: "acme serve --host", AllowProxy: "acme serve --proxied-from", Port: "the vendor's port",
+		Budget: &Budget{},
+		Hosts:  []string{"licenses.example.com", "büro.example"}, AllowHost: "acme serve --host", AllowProxy: "acme serve --proxied-from", Port: "the vendor's port",
 		Notices: notices.New(slog.New(slog.NewTextHandler(&log, nil))),
 	}
 	w := httptest.NewRecorder()
@@ -66,7 +67,7 @@ func TestSources(t *testing.T) {
 		{"10.1.0.1:1", "10.0.0.9, 10.0.0.8", "10.0.0.8/32"}, {"10.1.0.1:1", "10.0.0.9, 10.0.0.8, 10.1.0.2", "10.0.0.8/32"},
 		{"[::ffff:10.1.0.1]:1", "2001:db8::1", "2001:db8::/64"}, {"10.1.0.1:1", "", "10.1.0.1/32"}, {"10.1.0.1:1", "10.0.0.9, nonsense", "10.1.0.1/32"},
 	} {
-		g := &Guard{ProxiedFrom: []netip.Prefix{netip.MustParsePrefix("10.1.0.0/16")}, Notices: notices.New(slog.New(slog.DiscardHandler))}
+		g := &Guard{Budget: &Budget{}, ProxiedFrom: []netip.Prefix{netip.MustParsePrefix("10.1.0.0/16")}, Notices: notices.New(slog.New(slog.DiscardHandler))}
 		r := httptest.NewRequest("GET", "http://10.0.0.5/", nil)
 		r.RemoteAddr = c.remote
 		if c.forwarded != "" {

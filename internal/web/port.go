@@ -29,9 +29,11 @@ type Port struct {
 // Serve serves a port until it is shut down.
 func (p Port) Serve(l net.Listener, handler http.Handler) *http.Server {
 	server := &http.Server{
-		Handler: handler, ReadHeaderTimeout: 10 * time.Second, ReadTimeout: time.Minute,
+		Handler: p.Connections.weighing(handler), ReadHeaderTimeout: 10 * time.Second, ReadTimeout: time.Minute,
 		WriteTimeout: time.Minute, IdleTimeout: 2 * time.Minute, MaxHeaderBytes: 32 << 10, ErrorLog: log.New(portLog(p), "", 0),
 		TLSConfig: p.TLS,
+		// By default, each connection may fill two buffers of 1 MiB.
+		HTTP2: &http.HTTP2Config{MaxReadFrameSize: 16 << 10, MaxReceiveBufferPerConnection: 128 << 10},
 	}
 	l = p.Connections.Listen(server, accept.Patiently(l, func(err error) {
 		p.Notices.Tell(slog.LevelError, "accept", 1, "a client could not connect to "+p.Name+"; it tries again, and so does the server", "error", err)

@@ -6,11 +6,12 @@ import (
 	"fmt"
 	"net/http"
 
-	"muster/internal/chain"
-
 	"github.com/spf13/cobra"
 
+	"muster/admin/audit"
+	"muster/internal/chain"
 	"muster/internal/remote"
+	"muster/internal/words"
 )
 
 // auditMax bounds an exported audit that is read for verification, bytes.
@@ -84,6 +85,7 @@ func auditVerifyCommand() *cobra.Command {
 				entries = fmt.Sprintf("1 entry, number %d, is", v.First)
 			}
 			fmt.Fprintf(cmd.OutOrStdout(), "%s whole and in order; the last one has the hash %s\n", entries, v.Head)
+			fmt.Fprintln(cmd.OutOrStdout(), beginning(&v))
 			if v.Redacted > 0 {
 				fmt.Fprintf(cmd.OutOrStdout(), "recorded erasures have changed %d of them\n", v.Redacted)
 			}
@@ -92,4 +94,14 @@ func auditVerifyCommand() *cobra.Command {
 	}
 	cmd.Flags().StringVar(&head, "head", "", "expected hash of the last entry, as you wrote it down elsewhere")
 	return cmd
+}
+
+// beginning says where an export begins. The chain can't show who removed earlier entries.
+func beginning(v *chain.Verified) string {
+	text := "it begins on " + words.Minute(v.Began) + " UTC"
+	if v.First == 1 {
+		return text + ", with the server's first entry"
+	}
+	return text + ", and lacks " + words.Plural(v.First-1, "earlier entry", "earlier entries") +
+		"; a server drops its oldest entries only beyond " + words.Number(audit.EntriesMax)
 }

@@ -134,10 +134,10 @@ func (x *Request) Parse() error {
 	if tooLarge := (*http.MaxBytesError)(nil); errors.As(err, &tooLarge) {
 		return Problem(http.StatusRequestEntityTooLarge, "too-large", "", "That is more than this form takes.")
 	}
-	if err != nil {
+	if err != nil && KindOf(err) == "" {
 		return Problem(http.StatusBadRequest, "bad-form", "", "The form can’t be read.")
 	}
-	return nil
+	return err
 }
 
 // Whole is the whole number in a field of the form, 0 for an empty one.

@@ -35,6 +35,7 @@ type Route[Role ~string] struct {
 	BodyMax      int64 // bytes; 0 for the server's default
 	Status       int   // of a successful answer; 0 for 200, or for 204 if the answer has no body
 	MayCreate    bool  // it answers 201 instead after [Created]
+	Costly       bool  // its memory grows with the server's data, see [web.Reserve]
 
 	// Bulk is set if the JSON may have a long list or a bundle of certificates, in up to [BulkMax] bytes. It tells the
 	// limit in the user's words, for the refusal of a larger request.
@@ -86,6 +87,11 @@ func (rt *Route[Role]) Statuses() []int {
 
 // Serve runs the route's handler. After an error, the caller writes the answer.
 func (rt *Route[Role]) Serve(w http.ResponseWriter, r *http.Request) error {
+	if rt.Costly {
+		if err := web.Reserve(r.Context()); err != nil {
+			return err
+		}
+	}
 	a := &answer{w: w, status: rt.Statuses()[0]}
 	return rt.Explain(rt.Handler.Serve(w, r.WithContext(a.in(r.Context()))))
 }

@@ -1,0 +1,206 @@
+package web
+
+import (
+	"context"
+	"io"
+	"net/http"
+	"sync"
+	"time"
+)
+
+// The limits of a [Budget]. One caller gets less than the whole, so the others are served beside it.
+const (
+	bodyFree      = 16 << 10 // bytes of each body that don't count
+	bodiesMax     = 32 << 20 // bytes of all other requests, beyond which a body is refused
+	callerBodyMax = 8 << 20  // the same for the other requests of its caller
+
+	groupCostlyMax  = 3 // costly requests at a time, of all callers with the same rights
+	callerCostlyMax = 2
+	costlyWait      = 10 * time.Second
+)
+
+// Budget bounds the memory that all requests to a server take together [OPS-6]. It counts the bytes of their bodies, and
+// the requests that have called [Reserve]. The zero value is ready for use.
+type Budget struct {
+	mu     sync.Mutex
+	bytes  int64
+	shares map[shareKey]*share
+}
+
+// shareKey names a caller, or a group of callers if caller is "".
+type shareKey struct{ group, caller string }
+
+// share is what the requests of a caller or group hold.
+type share struct {
+	requests int
+	bytes    int64
+	costly   chan struct{} // a semaphore
+}
+
+// claim is a request's part of the budget. The budget's mutex guards it, since a proxy reads the body concurrently.
+type claim struct {
+	budget *Budget
+	who    shareKey
+	joined []shareKey
+	payer  *share // of bytes
+	bytes  int64
+	costly []*share
+	ended  bool
+}
+
+type claimKey struct{}
+
+// Track counts the requests to a handler until they are answered. A portal's requests to the API are part of the
+// browser's request.
+func (b *Budget) Track(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if outer, ok := r.Context().Value(claimKey{}).(*claim); ok && outer.budget == b {
+			next.ServeHTTP(w, r)
+			return
+		}
+		c := &claim{budget: b, who: shareKey{caller: SourceOf(r).String()}}
+		defer c.end()
+		r = r.WithContext(context.WithValue(r.Context(), claimKey{}, c))
+		if r.Body != nil && r.Body != http.NoBody {
+			r.Body = &countedBody{ReadCloser: r.Body, claim: c}
+		}
+		next.ServeHTTP(w, r)
+	})
+}
+
+// NameCaller says who has sent the request with this context; until then, its network counts as the caller.
+// Callers with the same rights form a group, so weaker ones can't keep stronger ones waiting.
+func NameCaller(ctx context.Context, group, caller string) {
+	nameConnection(ctx, caller)
+	if c, ok := ctx.Value(claimKey{}).(*claim); ok {
+		c.budget.mu.Lock()
+		defer c.budget.mu.Unlock()
+		c.who = shareKey{group, caller}
+	}
+}
+
+// Reserve waits briefly until a request may do work that takes much memory. The place is kept until the answer is sent.
+func Reserve(ctx context.Context) error {
+	c, ok := ctx.Value(claimKey{}).(*claim)
+	if !ok || len(c.costly) > 0 {
+		return nil
+	}
+	c.budget.mu.Lock()
+	shares := []*share{c.join(c.who), c.join(shareKey{group: c.who.group})}
+	c.budget.mu.Unlock()
+	timeout := time.After(costlyWait)
+	for i, s := range shares {
+		select {
+		case s.costly <- struct{}{}:
+			continue
+		case <-ctx.Done():
+		case <-timeout:
+		}
+		leave(shares[:i])
+		return busy("large requests", i == 0)
+	}
+	c.costly = shares
+	return nil
+}
+
+func leave(shares []*share) {
+	for _, s := range shares {
+		<-s.costly
+	}
+}
+
+func busy(what string, own bool) error {
+	whose := "other callers"
+	if own {
+		whose = "yours"
+	}
+	return RefuseFor(2, http.StatusServiceUnavailable, "busy",
+		"the server is busy with %s of %s; try again in a few seconds", what, whose)
+}
+
+// join returns a share, which exists until the request ends.
+func (c *claim) join(key shareKey) *share {
+	b := c.budget
+	if b.shares == nil {
+		b.shares = map[shareKey]*share{}
+	}
+	s := b.shares[key]
+	if s == nil {
+		places := callerCostlyMax
+		if key.caller == "" {
+			places = groupCostlyMax
+		}
+		s = &share{costly: make(chan struct{}, places)}
+		b.shares[key] = s
+	}
+	s.requests++
+	c.joined = append(c.joined, key)
+	return s
+}
+
+// charge counts further bytes of the body. Only those of other requests can refuse it: its route limits its own size.
+func (c *claim) charge(bytes int64) error {
+	b := c.budget
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if c.ended {
+		return nil
+	}
+	if c.payer == nil {
+		c.payer = c.join(c.who)
+	}
+	if own := c.payer.bytes-c.bytes > callerBodyMax; own || b.bytes-c.bytes > bodiesMax {
+		c.addBytes(-c.bytes) // at once, or the other uploads would be refused for these bytes
+		return busy("uploads", own)
+	}
+	c.addBytes(bytes)
+	return nil
+}
+
+func (c *claim) addBytes(bytes int64) {
+	c.bytes += bytes
+	c.payer.bytes += bytes
+	c.budget.bytes += bytes
+}
+
+func (c *claim) end() {
+	leave(c.costly)
+	b := c.budget
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	c.ended = true
+	if c.payer != nil {
+		c.addBytes(-c.bytes)
+	}
+	for _, key := range c.joined {
+		s := b.shares[key]
+		s.requests--
+		if s.requests == 0 {
+			delete(b.shares, key)
+		}
+	}
+}
+
+// countedBody charges a body while it arrives, so a caller has to send the bytes that it holds.
+type countedBody struct {
+	io.ReadCloser
+	claim   *claim
+	read    int64
+	refused error
+}
+
+// Read implements [io.Reader].
+func (b *countedBody) Read(p []byte) (int, error) {
+	if b.refused != nil {
+		return 0, b.refused
+	}
+	n, err := b.ReadCloser.Read(p)
+	b.read += int64(n)
+	if b.read > bodyFree && n > 0 {
+		b.refused = b.claim.charge(min(int64(n), b.read-bodyFree))
+	}
+	if b.refused != nil {
+		return 0, b.refused
+	}
+	return n, err
+}
