@@ -2,6 +2,8 @@ package input
 
 import (
 	"encoding/csv"
+	"fmt"
+	"io"
 	"slices"
 	"strings"
 	"unicode"
@@ -57,7 +59,7 @@ func recordOf(line int, cells []string) record {
 	if line == 1 && len(cells) > 0 && strings.HasPrefix(cells[0], "sep=") { // for Excel
 		cells = nil
 	}
-	return record{line: line, cells: cells}
+	return record{line: line, cells: slices.Clone(cells)} // without the memory of the empty ones
 }
 
 func filled(cells []string) (n int) {
@@ -126,10 +128,31 @@ func firstRows(text string, separator rune) (rows []record) {
 	return rows
 }
 
-func newCSV(text string, separator rune) *csv.Reader {
-	in := csv.NewReader(strings.NewReader(text))
+// rowBytesMax bounds a row before it is split: each of its separators would take 40 bytes of memory.
+const rowBytesMax = 256 << 10
+
+var errLongRow = fmt.Errorf("the row is longer than %d KiB; look for a missing quote, or remove columns", rowBytesMax>>10)
+
+// csvRows reads rows of a bounded length.
+type csvRows struct {
+	*csv.Reader
+	text *io.LimitedReader
+}
+
+func newCSV(text string, separator rune) csvRows {
+	limited := &io.LimitedReader{R: strings.NewReader(strings.TrimRight(text, "\r\n"))}
+	in := csv.NewReader(limited)
 	in.Comma, in.FieldsPerRecord, in.TrimLeadingSpace = separator, -1, separator != '\t'
-	return in
+	return csvRows{in, limited}
+}
+
+func (r csvRows) Read() ([]string, error) {
+	r.text.N = rowBytesMax
+	cells, err := r.Reader.Read()
+	if r.text.N == 0 {
+		return nil, errLongRow
+	}
+	return cells, err
 }
 
 // findHeader takes the first row with two known titles, or else the first of the fullest rows.

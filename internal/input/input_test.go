@@ -229,6 +229,21 @@ func TestReadTable(t *testing.T) {
 	}
 }
 
+func TestWideRowsAreRefused(t *testing.T) {
+	for text, want := range map[string]string{
+		strings.Repeat(",", 16<<20):                      "line 1: the row is longer than 256 KiB",
+		"name\na\n" + strings.Repeat("\"\n\",", 100_000): "line 3: the row is longer than 256 KiB",
+		"name\n" + strings.Repeat(",", 1000) + "a":       "line 2: the table has more than 1000 columns",
+	} {
+		if _, err := input.ReadTable([]byte(text), layoutOf(2, "name")); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%.20q: %v, want %q", text, err, want)
+		}
+	}
+	if _, err := input.ReadTable([]byte("name\na"+strings.Repeat(",", 16_383)), layoutOf(2, "name")); err != nil {
+		t.Errorf("all empty columns of a spreadsheet: %v", err)
+	}
+}
+
 // What is written to a table comes back, also texts that look like formulas.
 func TestGuard(t *testing.T) { // [STAT-2]
 	random := rand.New(rand.NewPCG(1, 2))

@@ -116,6 +116,8 @@ func (e *TableError) Unwrap() error { return e.Err }
 // columnsMax bounds the width of a table.
 const columnsMax = 1000
 
+var errWide = fmt.Errorf("the table has more than %d columns; remove those that are not needed", columnsMax)
+
 // ReadTable reads CSV with commas, semicolons, tabs or bars. It skips the lines above the header, empty rows,
 // repetitions of the header, and the lines that it lists in [Table.Skipped].
 func ReadTable(data []byte, l Layout) (*Table, error) {
@@ -155,6 +157,8 @@ func (t *Table) body(text string, h *head) (records []record, err error) {
 		cells, err := in.Read()
 		if syntax := (*csv.ParseError)(nil); errors.As(err, &syntax) {
 			return nil, &TableError{skipped + syntax.Line, errQuote}
+		} else if errors.Is(err, errLongRow) {
+			return nil, &TableError{skipped + end + 1, err}
 		} else if err != nil { // the end of the text
 			return records, nil
 		}
@@ -163,6 +167,9 @@ func (t *Table) body(text string, h *head) (records []record, err error) {
 		r := recordOf(skipped+line, cells)
 		if len(r.cells) == 0 {
 			continue
+		}
+		if len(r.cells) > columnsMax {
+			return nil, &TableError{r.line, errWide}
 		}
 		r.gap, end = line-end-1, line+breaks
 		if len(records) == 2*t.layout.RowsMax+headRows { // room for a total below each row, and a footer
@@ -199,7 +206,7 @@ func (t *Table) takeHeader(h *head) error {
 		}
 	}
 	if width > columnsMax {
-		return fmt.Errorf("the table has more than %d columns; remove those that are not needed", columnsMax)
+		return errWide
 	}
 	t.Header, t.Exact = h.header.line, !t.Chosen() && l.isExact(h.header.cells)
 	return t.makeColumns(h.header.cells, width)
