@@ -76,7 +76,7 @@ func TestWeeksAreShort(t *testing.T) {
 		w := &writer{}
 		u.weeks(w)
 		got := Use{}
-		for _, f := range split(string(w.text)) {
+		for f := range split(string(w.text)) {
 			l := &line{field: f}
 			if len(f.name)+len(f.words) == 0 {
 				continue

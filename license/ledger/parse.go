@@ -5,6 +5,7 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"iter"
 	"regexp"
 	"strconv"
 	"strings"
@@ -77,15 +78,20 @@ func read(text string) (*Statement, error) {
 	if err != nil {
 		return nil, err
 	}
-	signed := []byte(signedTag)
-	for _, f := range fields {
-		signed = append(append(signed, strings.Join(append([]string{f.name + ":"}, f.words...), " ")...), '\n')
+	signed := append(make([]byte, 0, len(signedTag)+len(text)), signedTag...)
+	for f := range fields {
+		signed = append(append(signed, f.name...), ':')
+		for _, word := range f.words {
+			signed = append(append(signed, ' '), word...)
+		}
+		signed = append(signed, '\n')
 	}
 	block, _, _ := strings.Cut(below, endLine)
-	signature := ""
-	for _, f := range split(block) {
-		signature += strings.Join(f.words, "")
+	var parts strings.Builder
+	for f := range split(block) {
+		parts.WriteString(strings.Join(f.words, ""))
 	}
+	signature := parts.String()
 	raw, err := base64.StdEncoding.Strict().DecodeString(signature)
 	if err != nil || !ed25519.Verify(s.Server.SigningKey, signed, raw) {
 		return nil, ErrChanged
@@ -124,24 +130,38 @@ type field struct {
 
 var named = regexp.MustCompile(`^[A-Z][A-Za-z]*:`)
 
-// split takes a text apart. A line without a name goes on with the one before: mail broke it.
-func split(text string) (fields []field) {
-	for line := range strings.Lines(text) {
-		words := strings.Fields(line)
-		switch {
-		case len(words) == 0:
-		case named.MatchString(words[0]):
-			name, rest, _ := strings.Cut(words[0], ":")
-			if words = words[1:]; rest != "" {
-				words = append([]string{rest}, words...)
+// A statement's values take far more memory than its text. A server's statement of [SizeMax] bytes stays within these.
+const (
+	wordsMax   = 10_000  // of a line; further ones are left out, so the signature is wrong
+	itemsMax   = 1 << 16 // as on a server
+	entriesMax = 400_000 // of all lists
+	allDaysMax = 4 << 20 // of all uses
+)
+
+// split takes a text apart. A line without a name goes on with the one before: mail broke it. The words of a field are
+// valid until the next one.
+func split(text string) iter.Seq[field] {
+	return func(yield func(field) bool) {
+		var f field
+		for line := range strings.Lines(text) {
+			line = strings.TrimSpace(line)
+			if named.MatchString(line) {
+				if f.name != "" && !yield(f) {
+					return
+				}
+				f.name, line, _ = strings.Cut(line, ":")
+				f.words = f.words[:0]
 			}
-			fields = append(fields, field{name, words})
-		case len(fields) > 0:
-			last := &fields[len(fields)-1]
-			last.words = append(last.words, words...)
+			for word := range strings.FieldsSeq(line) {
+				if len(f.words) < wordsMax {
+					f.words = append(f.words, word)
+				}
+			}
+		}
+		if f.name != "" {
+			yield(f)
 		}
 	}
-	return fields
 }
 
 // line takes the words of a field one by one; the first that is missing or wrong is its fault.
@@ -159,6 +179,9 @@ func (l *line) word(what string) string {
 	l.words = l.words[1:]
 	return word
 }
+
+// kept is a word for the statement. It is a copy, since a part of the text would keep all of it in memory.
+func (l *line) kept(what string) string { return strings.Clone(l.word(what)) }
 
 func (l *line) fail(what, why string) {
 	if l.fault == nil {
@@ -215,33 +238,47 @@ func (l *line) hash() Hash {
 // assembly is a statement of which some lines are read.
 type assembly struct {
 	Statement
-	uuid     string
-	identity string
-	proof    *[]Hash // that the lines of one go on with
+	uuid          string
+	identity      strings.Builder
+	reason        strings.Builder // of the last restore
+	proof         *[]Hash         // that the lines of one go on with
+	entries, days int             // so far
 }
 
 // readFields reads all lines, and believes none.
-func readFields(fields []field) (*assembly, error) {
+func readFields(fields iter.Seq[field]) (*assembly, error) {
 	a := &assembly{}
 	a.proof = &a.Proof
-	for _, f := range fields {
-		l := &line{field: f}
-		if a.take(l); l.fault != nil {
+	var l line
+	for f := range fields {
+		l = line{field: f}
+		a.take(&l)
+		if l.fault != nil {
 			return nil, l.fault
+		}
+		if len(a.Items) > itemsMax || a.entries > entriesMax || a.days > allDaysMax {
+			return nil, errors.New("the statement has more items, uses or days than a server writes; send a new one")
 		}
 	}
 	return a, nil
 }
 
-func assemble(fields []field) (*Statement, error) {
-	if len(fields) == 0 || fields[0].name != "UsageStatement" || strings.Join(fields[0].words, " ") != version {
+func hasVersion(fields iter.Seq[field]) bool {
+	for first := range fields {
+		return first.name == "UsageStatement" && strings.Join(first.words, " ") == version
+	}
+	return false
+}
+
+func assemble(fields iter.Seq[field]) (*Statement, error) {
+	if !hasVersion(fields) {
 		return nil, fmt.Errorf("this program reads statements of version %s; update it", version)
 	}
-	a, err := readFields(fields[1:])
+	a, err := readFields(fields)
 	if err != nil {
 		return nil, err
 	}
-	raw, err := base64.StdEncoding.Strict().DecodeString(a.identity)
+	raw, err := base64.StdEncoding.Strict().DecodeString(a.identity.String())
 	if err == nil {
 		var rest []byte
 		if a.Server, rest, err = license.ParseServerIdentity(raw); err == nil && len(rest) > 0 {
@@ -260,11 +297,15 @@ func assemble(fields []field) (*Statement, error) {
 // take reads a line.
 func (a *assembly) take(l *line) {
 	switch l.name {
+	case "Proof", "Rewind", "Restore", "Copy", "Earlier", "Use":
+		a.entries++
+	}
+	switch l.name {
 	case "UsageStatement": // see assemble
 	case "Server":
-		a.uuid = l.word("UUID")
+		a.uuid = l.kept("UUID")
 	case "Identity":
-		a.identity += l.word("identity")
+		a.identity.WriteString(l.word("identity"))
 	case "Made":
 		a.Made = l.time("time")
 		l.gap(&a.NotKnown)
@@ -284,6 +325,7 @@ func (a *assembly) take(l *line) {
 		a.Rewinds = append(a.Rewinds, l.rewind())
 	case "Restore":
 		a.Restores = append(a.Restores, Restore{Time: l.time("time"), Backup: l.timeOrNone("time of the backup")})
+		a.reason.Reset()
 	case "Copy":
 		a.Copies = append(a.Copies, Copy{Found: l.time("time"), Served: l.time("time"), Start: uint32(l.count("start"))})
 	case "Earlier":
@@ -305,7 +347,8 @@ func (a *assembly) take(l *line) {
 // takeMore reads a line that goes on with a restore or an item.
 func (a *assembly) takeMore(l *line) {
 	if n := len(a.Restores); l.name == "Reason" && n > 0 {
-		a.Restores[n-1].Reason = strings.TrimLeft(a.Restores[n-1].Reason+" "+strings.Join(l.words, " "), " ")
+		a.reason.WriteString(" " + strings.Join(l.words, " "))
+		a.Restores[n-1].Reason = strings.TrimLeft(a.reason.String(), " ")
 		return
 	}
 	if len(a.Items) == 0 {
@@ -317,10 +360,33 @@ func (a *assembly) takeMore(l *line) {
 		l.fail("field", "belongs to no item")
 		return
 	}
-	if l.name == "Every" {
+	switch {
+	case l.name == "Every":
 		l.period(item)
-		return
+	case l.name == "Use":
+		item.Uses = append(item.Uses, l.use())
+	case (l.name == "Week" || l.name == "Next") && len(item.Uses) > 0:
+		a.takeDays(l, &item.Uses[len(item.Uses)-1])
+	default:
+		l.total(item)
 	}
+}
+
+func (a *assembly) takeDays(l *line, u *Use) {
+	before := len(u.Days)
+	switch {
+	case l.name == "Week":
+		l.week(u)
+	case before > 0:
+		l.days(u)
+	default:
+		l.fail("field", "is not known")
+	}
+	a.days += len(u.Days) - before
+}
+
+// total reads one of an item's totals, with its days.
+func (l *line) total(item *Item) {
 	for _, f := range item.fields() {
 		if f.name == l.name {
 			*f.at = l.count("number")
@@ -328,16 +394,7 @@ func (a *assembly) takeMore(l *line) {
 			return
 		}
 	}
-	switch {
-	case l.name == "Use":
-		item.Uses = append(item.Uses, l.use())
-	case l.name == "Week" && len(item.Uses) > 0:
-		l.week(&item.Uses[len(item.Uses)-1])
-	case l.name == "Next" && len(item.Uses) > 0 && len(item.Uses[len(item.Uses)-1].Days) > 0:
-		l.days(&item.Uses[len(item.Uses)-1])
-	default:
-		l.fail("field", "is not known")
-	}
+	l.fail("field", "is not known")
 }
 
 // gap reads the days that are not known, if the rest of the line names some.
@@ -388,12 +445,12 @@ func (l *line) item() (i Item) {
 	if i.ChargeWay, err = license.ParseChargeWay(way); err != nil || number > 1<<32-1 {
 		l.fail("charge way", fmt.Sprintf("%q is not known", way))
 	}
-	i.Item, i.Quota, i.Name = uint32(number), l.count("quota"), l.word("name")
+	i.Item, i.Quota, i.Name = uint32(number), l.count("quota"), l.kept("name")
 	return i
 }
 
 func (l *line) use() (u Use) {
-	u.Project = l.word("project")
+	u.Project = l.kept("project")
 	switch measure := l.word("measure"); measure {
 	case "uses":
 	case "peak":
@@ -403,7 +460,7 @@ func (l *line) use() (u Use) {
 	}
 	u.Total = l.count("total")
 	if len(l.words) > 0 {
-		u.Module = l.word("module")
+		u.Module = l.kept("module")
 	}
 	return u
 }
