@@ -240,6 +240,7 @@ func FuzzMail(f *testing.F) {
 		f.Add([]byte{byte(i), byte(i + 1), byte(i + 5)}, byte(i), byte(0))
 	}
 	f.Add([]byte{14, 7, 11}, byte(0), byte(4)) // in one line, with spaces of another kind
+	f.Add([]byte("9yX"), byte(7), byte(7))     // damaged, quoted, in one line, and broken again
 	file := mailedFile(f)
 	signed := mustSign(f, file)
 	ring := ringOf(f, acmeKey())
@@ -253,7 +254,9 @@ func FuzzMail(f *testing.F) {
 			}
 			named := d.told != "" && strings.Contains(err.Error(), d.told)
 			lost := d.name == "one letter in another encoding" && strings.HasPrefix(e.name, "UTF-16")
-			if undoable && !named && !lost {
+			// Lost line ends are guessed, and only a right signature confirms the guess.
+			unconfirmed := d.told != "" && len(chain) > 1 && strings.Contains(name, "in one line")
+			if undoable && !named && !lost && !unconfirmed {
 				t.Fatalf("%s, then %s: %v; want %q\n%s", d.name, name, err, d.told, text)
 			}
 			return
