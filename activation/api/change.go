@@ -144,12 +144,12 @@ func (x *apiRequest) run(tx *store.Tx, f func(*store.Tx) (any, error)) (reply, e
 	if err != nil || v == nil {
 		return reply{status: http.StatusNoContent}, err
 	}
-	var body bytes.Buffer
-	e := json.NewEncoder(&body)
-	e.SetEscapeHTML(false)
-	e.SetIndent("", "  ")
-	err = e.Encode(v)
-	return reply{x.route.Statuses()[0], body.Bytes(), x.location}, err
+	encode := web.EncodeJSON
+	if x.hasLargeStatement() {
+		encode = json.Marshal
+	}
+	body, err := encode(v)
+	return reply{x.route.Statuses()[0], body, x.location}, err
 }
 
 // request is a hash of what was asked for, to distinguish a repeated request from
@@ -191,7 +191,7 @@ func (x *apiRequest) keptAnswer(tx *store.Tx, key string) (*reply, error) {
 
 // keepAnswer keeps an answer, sealed: it may hold a code.
 func (x *apiRequest) keepAnswer(tx *store.Tx, key string, answer *reply) error {
-	if key == "" {
+	if key == "" || x.hasLargeStatement() {
 		return nil
 	}
 	now := x.unix()

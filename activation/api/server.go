@@ -187,7 +187,8 @@ func (s *Server) serve(rt *route) http.HandlerFunc {
 func (x *apiRequest) enter() (err error) {
 	x.r.Body = http.MaxBytesReader(x.w, x.r.Body, x.route.Limit(bodyMax))
 	if x.route.Needs == codeHolder {
-		if err = x.enterCustomer(); err == nil {
+		err = x.enterCustomer()
+		if err == nil {
 			web.NameCaller(x.r.Context(), string(codeHolder), x.who.Who())
 		}
 	} else if x.who, err = x.access.Authorize(accounts.Scope(x.neededRole()), x.r); err == nil {

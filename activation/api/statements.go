@@ -62,15 +62,11 @@ func (s *Server) statementRoutes() []route {
 	}
 }
 
-// view shows a statement as it was found at its arrival.
-func (st *statement) view() (v Statement, err error) {
-	s, err := ledger.Parse([]byte(st.Text))
-	if err != nil {
-		return v, err
-	}
-	v = Statement{words.UnixTime(st.Received), *s.View(nil), st.Past}
+// view shows a statement as it was found at its arrival. s is its parsed text.
+func (st *statement) view(s *ledger.Statement) Statement {
+	v := Statement{words.UnixTime(st.Received), *s.View(nil), st.Past}
 	v.Statement.Findings = st.Findings
-	return v, nil
+	return v
 }
 
 func listStatements(x *apiRequest, tx *store.Tx) (answer StatementList, err error) {
@@ -80,10 +76,12 @@ func listStatements(x *apiRequest, tx *store.Tx) (answer StatementList, err erro
 		return answer, err
 	}
 	rows, err := statementsOf(tx, &row.V)
-	for i := 0; i < len(rows) && err == nil; i++ {
-		var v Statement
-		v, err = rows[i].V.view()
-		answer.Statements = append(answer.Statements, v)
+	for _, row := range rows {
+		s, err := ledger.Parse([]byte(row.V.Text))
+		if err != nil {
+			return answer, err
+		}
+		answer.Statements = append(answer.Statements, row.V.view(s))
 	}
 	return answer, err
 }
@@ -126,6 +124,21 @@ func readStatement(x *apiRequest) (err error) {
 	return err
 }
 
+// hasLargeStatement reports whether a customer has sent more than 100,000 numbers, which the answer repeats. That answer
+// is neither indented nor kept for a repetition: a statement that is sent again changes nothing.
+func (x *apiRequest) hasLargeStatement() bool {
+	if x.statement == nil || !x.isCustomer() {
+		return false
+	}
+	numbers := 0
+	for _, item := range x.statement.Items {
+		for _, use := range item.Uses {
+			numbers += 1 + len(use.Days)
+		}
+	}
+	return numbers > 100_000
+}
+
 func (find finder) takeStatement(x *apiRequest, tx *store.Tx) (Statement, error) {
 	row, err := find(x, tx)
 	if err != nil {
@@ -147,12 +160,16 @@ func (x *apiRequest) takeStatement(tx *store.Tx, e *sale.Record) (Statement, err
 	if err != nil {
 		return Statement{}, err
 	}
-	last, own, err := lastOf(rows, s)
-	if err != nil {
-		return Statement{}, err
+	var own *store.Row[statement]
+	if i := slices.IndexFunc(rows, func(row store.Row[statement]) bool { return row.V.Server == server }); i >= 0 {
+		own = &rows[i]
 	}
 	if own != nil && own.V.Text == string(s.Text) { // sent again
-		return own.V.view()
+		return own.V.view(s), nil
+	}
+	last, err := lastOf(rows, s)
+	if err != nil {
+		return Statement{}, err
 	}
 	findings := s.View(last).Findings
 	if len(findings) > 0 && findings[0].Kind == ledger.KindOlder {
@@ -171,10 +188,7 @@ func (x *apiRequest) takeStatement(tx *store.Tx, e *sale.Record) (Statement, err
 	if err := x.keepOutlook(tx, server, x.outlook); err != nil {
 		return Statement{}, err
 	}
-	v, err := next.view()
-	if err != nil {
-		return Statement{}, err
-	}
+	v := next.view(s)
 	kept := struct {
 		Made  time.Time `json:"made"`
 		Wrong bool      `json:"wrong"`
@@ -186,22 +200,18 @@ func (x *apiRequest) takeStatement(tx *store.Tx, e *sale.Record) (Statement, err
 }
 
 // lastOf is the statement that a new one has to go on from: the newest of its server, or of
-// another node of the same cluster. own is the row of its server, nil for none.
-func lastOf(rows []store.Row[statement], s *ledger.Statement) (last *ledger.Statement, own *store.Row[statement], err error) {
-	for i := range rows {
-		before, err := ledger.Parse([]byte(rows[i].V.Text))
+// another node of the same cluster; nil for none.
+func lastOf(rows []store.Row[statement], s *ledger.Statement) (*ledger.Statement, error) {
+	for _, row := range rows {
+		before, err := ledger.Parse([]byte(row.V.Text))
 		if err != nil {
-			return nil, nil, err
+			return nil, err
 		}
-		same := rows[i].V.Server == s.Server.UUID()
-		if same {
-			own = &rows[i]
-		}
-		if last == nil && (same || s.Since(before)[0].Kind == ledger.KindContinues) {
-			last = before
+		if row.V.Server == s.Server.UUID() || s.Since(before)[0].Kind == ledger.KindContinues {
+			return before, nil
 		}
 	}
-	return last, own, nil
+	return nil, nil
 }
 
 // past is what was wrong with a statement and those before it, the newest first. Backups that were

@@ -87,9 +87,6 @@ func askToFree(x *pageRequest) error {
 	}
 	data := freeSeatPage{Device: deviceRowOf(device), Back: cmp.Or(pages.NextPage(x.R.FormValue("to")), path)}
 	name := x.R.FormValue("item")
-	if name == "" {
-		return x.Redirect(path + "#seats") // the device's page lists its seats
-	}
 	data.Seat = device.SeatOn(name)
 	if err := x.api.Get(itemPath(name), &data.Item); err != nil {
 		return err

@@ -40,8 +40,17 @@ func Handler(r prometheus.Gatherer, log *slog.Logger) http.Handler {
 	return promhttp.HandlerFor(r, promhttp.HandlerOpts{
 		EnableOpenMetrics: true,                     // for scrapers that ask for it
 		ErrorHandling:     promhttp.ContinueOnError, // what can be read is shown, the rest is logged
-		ErrorLog:          slog.NewLogLogger(log.Handler(), slog.LevelError),
+		ErrorLog:          errorLog{slog.NewLogLogger(log.Handler(), slog.LevelError)},
 	})
+}
+
+// errorLog leaves out that a scraper has gone. That is a line for each metric, with which it could fill the log.
+type errorLog struct{ promhttp.Logger }
+
+func (l errorLog) Println(words ...any) {
+	if words[0] != "error encoding and sending metric family:" {
+		l.Logger.Println(words...)
+	}
 }
 
 var (

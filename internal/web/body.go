@@ -149,18 +149,29 @@ func WriteJSON(w http.ResponseWriter, status int, v any) error {
 		w.WriteHeader(status)
 		return nil
 	}
+	body, err := EncodeJSON(v)
+	if err == nil {
+		WriteEncoded(w, status, body)
+	}
+	return err
+}
+
+// EncodeJSON makes the body of an answer.
+func EncodeJSON(v any) ([]byte, error) {
 	var body bytes.Buffer
 	e := json.NewEncoder(&body)
 	e.SetEscapeHTML(false)
 	e.SetIndent("", "  ")
-	if err := e.Encode(v); err != nil {
-		return err
-	}
+	err := e.Encode(v)
+	return body.Bytes(), err
+}
+
+// WriteEncoded answers with a body from [EncodeJSON].
+func WriteEncoded(w http.ResponseWriter, status int, body []byte) {
 	w.Header().Set("Content-Type", "application/json")
-	w.Header().Set("Content-Length", strconv.Itoa(body.Len()))
+	w.Header().Set("Content-Length", strconv.Itoa(len(body)))
 	w.WriteHeader(status)
-	_, _ = w.Write(body.Bytes())
-	return nil
+	_, _ = w.Write(body)
 }
 
 // ValueTaker is an http.ResponseWriter in the same process. If it takes an answer's value, no JSON is written.

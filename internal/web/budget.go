@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"net/http"
@@ -12,7 +13,7 @@ import (
 const (
 	bodyFree      = 16 << 10 // bytes of each body that don't count
 	bodiesMax     = 32 << 20 // bytes of all other requests, beyond which a body is refused
-	callerBodyMax = 8 << 20  // the same for the other requests of its caller
+	callerBodyMax = 8 << 20  // bytes of a caller's bodies beside its first one
 
 	groupCostlyMax  = 3 // costly requests at a time, of all callers with the same rights
 	callerCostlyMax = 2
@@ -34,6 +35,7 @@ type shareKey struct{ group, caller string }
 type share struct {
 	requests int
 	bytes    int64
+	first    *claim        // its body may have any size, so one of a caller's uploads always ends
 	costly   chan struct{} // a semaphore
 }
 
@@ -138,7 +140,7 @@ func (c *claim) join(key shareKey) *share {
 	return s
 }
 
-// charge counts further bytes of the body. Only those of other requests can refuse it: its route limits its own size.
+// charge counts further bytes of the body. A single body is never refused: its route limits its size.
 func (c *claim) charge(bytes int64) error {
 	b := c.budget
 	b.mu.Lock()
@@ -149,12 +151,22 @@ func (c *claim) charge(bytes int64) error {
 	if c.payer == nil {
 		c.payer = c.join(c.who)
 	}
-	if own := c.payer.bytes-c.bytes > callerBodyMax; own || b.bytes-c.bytes > bodiesMax {
-		c.addBytes(-c.bytes) // at once, or the other uploads would be refused for these bytes
+	caller := c.payer
+	caller.first = cmp.Or(caller.first, c)
+	c.addBytes(bytes)
+	own := c != caller.first && caller.bytes-caller.first.bytes > callerBodyMax
+	if own || b.bytes-c.bytes > bodiesMax {
+		c.refund() // at once, or other uploads would be refused for these bytes
 		return busy("uploads", own)
 	}
-	c.addBytes(bytes)
 	return nil
+}
+
+func (c *claim) refund() {
+	c.addBytes(-c.bytes)
+	if c.payer.first == c {
+		c.payer.first = nil
+	}
 }
 
 func (c *claim) addBytes(bytes int64) {
@@ -170,7 +182,7 @@ func (c *claim) end() {
 	defer b.mu.Unlock()
 	c.ended = true
 	if c.payer != nil {
-		c.addBytes(-c.bytes)
+		c.refund()
 	}
 	for _, key := range c.joined {
 		s := b.shares[key]

@@ -15,7 +15,7 @@ import (
 // active, rather old than new; then an idle one with a login. So idle connections can't keep others out.
 //
 // Requests with a login are spared while they take up to three quarters of the connections. Beyond that, the caller
-// with the most of them loses its oldest one [OPS-6]. Brief requests are always spared.
+// with the most of them loses one [OPS-6]. Brief requests are always spared.
 type Connections struct {
 	Max   int
 	Known []netip.Prefix // networks of proxies, whose connections count as logged in: they speak for many
@@ -50,6 +50,8 @@ type conn struct {
 	caller string // of the request under way, see NameCaller
 	began  uint64 // counts up with each request
 	weight int    // of its unfinished requests, in bytes
+	// cancel ends its requests. Before the end of a body, net/http does not notice that a connection is closed.
+	cancel context.CancelFunc
 }
 
 // Listen wraps l so that the server's connections stay within the bound. Call it before the
@@ -66,8 +68,12 @@ func (cs *Connections) Listen(server *http.Server, l net.Listener) net.Listener 
 		c.active = state == http.StateActive
 		c.served = c.served || state == http.StateIdle // a shutdown still drops a request that has just become active
 	}
-	server.ConnContext = func(ctx context.Context, c net.Conn) context.Context {
-		return context.WithValue(ctx, connKey{}, connOf(c))
+	server.ConnContext = func(ctx context.Context, outer net.Conn) context.Context {
+		c := connOf(outer)
+		if !cs.Brief {
+			ctx, c.cancel = context.WithCancel(ctx)
+		}
+		return context.WithValue(ctx, connKey{}, c)
 	}
 	server.RegisterOnShutdown(cs.closeIdle)
 	return &bounded{l, cs}
@@ -188,7 +194,7 @@ func (cs *Connections) first() (first *conn) {
 		}
 	}
 	if 4*len(busy) > 3*seen {
-		return oldestOfHeaviest(busy)
+		return heaviest(busy)
 	}
 	return first
 }
@@ -214,6 +220,9 @@ func falseFirst(a, b bool) int {
 func (cs *Connections) drop(c *conn) {
 	cs.remove(c)
 	_ = c.Conn.Close()
+	if c.cancel != nil {
+		c.cancel()
+	}
 }
 
 func (cs *Connections) remove(c *conn) {

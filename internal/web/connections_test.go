@@ -49,13 +49,13 @@ func TestWhoMakesRoom(t *testing.T) {
 		}
 		return true
 	}
-	come("10.0.0.1", true, true)                 // 0
-	come("10.0.0.1", true, false)                // 1
-	come("10.0.0.2", false, false)               // 2, alone
-	come("10.0.0.3", false, true)                // 3
-	come("10.0.0.3", false, false)               // 4
-	come("10.0.0.3", false, true)                // 5
-	for _, first := range []int{4, 3, 2, 6, 5} { // each new connection is known and at work, but for the first
+	come("10.0.0.1", true, true)              // 0
+	come("10.0.0.1", true, false)             // 1
+	come("10.0.0.2", false, false)            // 2, alone
+	come("10.0.0.3", false, true)             // 3
+	come("10.0.0.3", false, false)            // 4
+	come("10.0.0.3", false, true)             // 5
+	for _, first := range []int{4, 3, 2, 6} { // each new connection is known and at work, but for the first
 		before := len(conns)
 		if !come("10.0.0.4", before > 6, before > 6) {
 			t.Fatalf("new connection %d found no room", before)
@@ -67,11 +67,11 @@ func TestWhoMakesRoom(t *testing.T) {
 			g.closed = false
 		}
 	}
+	if !come("10.0.0.4", true, false) || !conns[5].closed {
+		t.Error("the last unknown connection made no room")
+	}
 	if !come("10.0.0.4", true, true) || !conns[1].closed {
 		t.Error("an idle connection of somebody who is known made no room")
-	}
-	if come("10.0.0.5", false, false) {
-		t.Error("somebody who is known and at work had to go")
 	}
 	if len(cs.open) != cs.Max {
 		t.Errorf("%d connections, want %d", len(cs.open), cs.Max)

@@ -51,21 +51,21 @@ func (c *conn) addWeight(bytes int) (open bool) {
 				busy = append(busy, other)
 			}
 		}
-		cs.drop(oldestOfHeaviest(busy))
+		cs.drop(heaviest(busy))
 	}
 	_, open = cs.open[c]
 	return open
 }
 
-// oldestOfHeaviest finds the caller whose connections weigh the most, and returns the one with the oldest request.
-// All callers without a login count as one.
-func oldestOfHeaviest(busy []*conn) *conn {
+// heaviest finds the caller whose connections weigh the most, and returns its heaviest one, or among equals the one
+// with the oldest request. All callers without a login count as one.
+func heaviest(busy []*conn) *conn {
 	weights := map[string]int{}
 	for _, c := range busy {
-		weights[c.caller] += c.weight
+		weights[c.caller] += max(c.weight, requestWeight) // after its handler, a request may still wait for its body
 	}
 	return slices.MinFunc(busy, func(a, b *conn) int {
-		return cmp.Or(cmp.Compare(weights[b.caller], weights[a.caller]), cmp.Compare(a.began, b.began))
+		return cmp.Or(weights[b.caller]-weights[a.caller], b.weight-a.weight, cmp.Compare(a.began, b.began))
 	})
 }
 

@@ -114,6 +114,9 @@ func (a *API) Send(m Message, out any) (*Answer, error) {
 		a.Cookies.Add("Set-Cookie", cookie)
 	}
 	a.Undo = cmp.Or(got.header.Get(web.UndoHeader), a.Undo)
+	if got.status/100 == 3 { // the router would clean the path: one of its parts is empty, or a dot
+		return got, web.NotFound("the address lacks a name, or has a wrong one; go back, and choose again")
+	}
 	if got.status >= 400 {
 		return got, problemOf(m, got)
 	}

@@ -8,6 +8,7 @@ import (
 	"reflect"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/google/jsonschema-go/jsonschema"
@@ -32,8 +33,21 @@ type About[Role ~string] struct {
 
 // Description is the route that describes an API in OpenAPI 3.1.
 func Description[Role ~string](about About[Role]) Route[Role] {
-	document := func(*http.Request) (Object, error) { return about.Document() }
-	return Route[Role]{Method: "GET", Path: "/api/v1/openapi.json", Handler: Gives(document).Giving(Body(anyObject)),
+	document := sync.OnceValues(func() ([]byte, error) { // anybody may ask for it
+		object, err := about.Document()
+		if err != nil {
+			return nil, err
+		}
+		return web.EncodeJSON(object)
+	})
+	send := func(w http.ResponseWriter, _ *http.Request) error {
+		body, err := document()
+		if err == nil {
+			web.WriteEncoded(w, http.StatusOK, body)
+		}
+		return err
+	}
+	return Route[Role]{Method: "GET", Path: "/api/v1/openapi.json", Handler: Plain(send, Body(anyObject)),
 		Summary: "Show this description, in OpenAPI 3.1"}
 }
 
