@@ -178,6 +178,13 @@ func setMail(x *apiRequest, tx *store.Tx, in outbound.Mail) (MailState, error) {
 	if err := cmp.Or(in.CheckChange(old), outbound.Reach{}.Mail(&in)); err != nil {
 		return MailState{}, err
 	}
+	lost, err := outbox.PasswordIsLost(tx)
+	if err != nil {
+		return MailState{}, err
+	}
+	if lost && in.Password == "" && in.User != "" {
+		return MailState{}, web.Invalid("password", "the stored password was sealed with another secrets.key; give it again")
+	}
 	if old != nil && old.Password != "" && in.Password == "" && in.User != "" {
 		return MailState{}, web.Invalid("password", "the password is kept for the same server and user alone; give it again, or leave the user empty for no login")
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"muster/activation/access"
+	"muster/activation/outbox"
 	"muster/activation/sale"
 	"muster/activation/store"
 	"muster/internal/problems"
@@ -73,7 +74,11 @@ func (s *Server) noteRefusal(ctx context.Context, note func(*store.Tx) error) {
 // allProblems are those of the server and that of undelivered orders.
 func (s *Server) allProblems(tx *store.Tx) ([]problems.Lasting, error) {
 	orders, err := s.office.UndeliveredProblems(tx)
-	return problems.Merge(orders, s.Problems.List()), err
+	if err != nil {
+		return nil, err
+	}
+	secrets, err := outbox.LostSecrets(tx)
+	return problems.Merge(secrets, orders, s.Problems.List()), err
 }
 
 const (

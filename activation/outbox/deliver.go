@@ -161,6 +161,9 @@ func (o *Outbox) attempt(tx *store.Tx, d *store.Row[Delivery]) (outbound.Attempt
 		body := Message{ID: id, Type: e.Type, Time: words.UnixTime(e.At), License: e.License, Text: e.Text, Data: e.Data}
 		a.URL = hook.URL
 		a.Send = func(ctx context.Context) error {
+			if hook.URL == "" {
+				return errWebhookLost
+			}
 			return hook.Send(ctx, id, body, time.Unix(0, o.now()), outbound.Reach{})
 		}
 		return a, nil
@@ -240,6 +243,9 @@ const (
 // RefusalOf is why mails wait at a moment in unix seconds, nil if they don't. New settings of the
 // mail server end it.
 func RefusalOf(tx *store.Tx, now int64) (*Refusal, error) {
+	if lost, err := PasswordIsLost(tx); err != nil || lost {
+		return &Refusal{now + loginAgain, errPasswordLost.Error()}, err
+	}
 	var r Refusal
 	if err := tx.Setting(refusalSetting, &r); err != nil || r.Until <= now {
 		return nil, err

@@ -19,7 +19,7 @@ var migrationFiles embed.FS
 
 // migrate applies the migrations that the database of a directory lacks, all of them or none. The return value says from
 // which format it came, 0 for a new database; it is nil if nothing was to be done.
-func migrate(db *sql.DB, dir string) (*Upgrade, error) {
+func migrate(db *sql.DB, dir string, vault Vault) (*Upgrade, error) {
 	names, err := fs.Glob(migrationFiles, "migrations/*.sql") // in alphabetical order
 	if err != nil {
 		return nil, err
@@ -37,11 +37,11 @@ func migrate(db *sql.DB, dir string) (*Upgrade, error) {
 	if u.From > 0 {
 		u.Backup, u.Err = keepFormer(dir, u.From)
 	}
-	return u, u.apply(db, dir, names[u.From:])
+	return u, u.apply(db, dir, vault, names[u.From:])
 }
 
 // apply runs migrations in one transaction, with the number of the format that they make.
-func (u *Upgrade) apply(db *sql.DB, dir string, names []string) error {
+func (u *Upgrade) apply(db *sql.DB, dir string, vault Vault, names []string) error {
 	tx, err := db.Begin()
 	if err != nil {
 		return err
@@ -60,6 +60,9 @@ func (u *Upgrade) apply(db *sql.DB, dir string, names []string) error {
 		return err
 	}
 	if err := u.noteSoldItems(tx); err != nil {
+		return err
+	}
+	if err := u.sealSecrets(tx, vault); err != nil {
 		return err
 	}
 	if _, err := tx.Exec(fmt.Sprintf("PRAGMA user_version = %d", u.To)); err != nil {

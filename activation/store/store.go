@@ -84,7 +84,7 @@ func (s *Store) open(dir string) (fresh bool, err error) {
 	if s.writing, err = newPool(s.path, "rwc", 1); err != nil {
 		return false, err
 	}
-	changed, err := migrate(s.writing.db, dir)
+	changed, err := migrate(s.writing.db, dir, s.Vault)
 	if err != nil {
 		return false, fmt.Errorf("%s: %w", s.path, err)
 	}
@@ -116,7 +116,10 @@ func (s *Store) Close() error {
 
 // Read runs a look at one state.
 func (s *Store) Read(ctx context.Context, look func(*Tx) error) error {
-	return s.reading.run(ctx, "BEGIN", look)
+	return s.reading.run(ctx, "BEGIN", func(tx *Tx) error {
+		tx.Vault = s.Vault
+		return look(tx)
+	})
 }
 
 // pool is a number of connections to a database, with the statements that each has

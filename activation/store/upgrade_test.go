@@ -26,7 +26,7 @@ func inFormat(t *testing.T, format int, statements ...string) (dir string) {
 		t.Fatal(err)
 	}
 	defer db.Close()
-	if err := (&Upgrade{To: format}).apply(db, dir, names[:format]); err != nil {
+	if err := (&Upgrade{To: format}).apply(db, dir, Vault{}, names[:format]); err != nil {
 		t.Fatal(err)
 	}
 	const customer = `INSERT INTO customers (doc) VALUES ('{"organization": "200001", "name": "Acme"}');`

@@ -1,12 +1,16 @@
 package store
 
 import (
+	"context"
 	"crypto/aes"
 	"crypto/cipher"
 	"crypto/rand"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
+	"path/filepath"
 
 	"muster/internal/files"
 )
@@ -33,9 +37,13 @@ func openVault(path string) (Vault, error) {
 	if err != nil {
 		return Vault{}, err
 	}
+	return newVault(path, key)
+}
+
+func newVault(path string, key []byte) (Vault, error) {
 	block, err := aes.NewCipher(key)
 	if err != nil || len(key) != 32 {
-		return Vault{}, fmt.Errorf("%s has %d bytes instead of 32: it is damaged; put a copy back, or remove it: then codes that were made before can't be shown again", path, len(key))
+		return Vault{}, fmt.Errorf("%s has %d bytes instead of 32: it is damaged; put a copy back, or remove it: then earlier codes can't be shown, and hosts, mail server and webhooks must be set again", path, len(key))
 	}
 	aead, err := cipher.NewGCMWithRandomNonce(block)
 	return Vault{aead}, err
@@ -51,4 +59,55 @@ func (v Vault) Open(sealed []byte) ([]byte, error) {
 		return nil, ErrSealed
 	}
 	return secret, nil
+}
+
+// sealedThings find the sealed values of each kind, in the formats that have it.
+var sealedThings = []struct {
+	what, query string
+	since       int
+}{
+	{"the activation codes", "SELECT doc ->> '$.code' AS sealed FROM entitlements", 1},
+	{"the tokens of hosts", "SELECT doc ->> '$.token' AS sealed FROM hosts", 7},
+	{"the mail password", "SELECT doc ->> '$.sealed' AS sealed FROM settings WHERE name = 'mail'", sealedSecretsFormat},
+	{"the webhooks", "SELECT doc ->> '$.sealed' AS sealed FROM webhooks", sealedSecretsFormat},
+}
+
+// Unreadable names the sealed parts of a backup that the key in a data directory does not open.
+func Unreadable(ctx context.Context, backup, dir string) (names []string, err error) {
+	path := filepath.Join(dir, vaultFile)
+	key, _ := os.ReadFile(path) // a missing key opens nothing
+	vault, noKey := newVault(path, key)
+	p, err := newPool(backup, "ro", 1)
+	if err != nil {
+		return nil, err
+	}
+	err = p.run(ctx, "BEGIN", func(tx *Tx) error {
+		format, _, err := Value[int](tx, "PRAGMA user_version")
+		if err != nil {
+			return err
+		}
+		for _, thing := range sealedThings {
+			if format < thing.since {
+				continue
+			}
+			text, found, err := Value[string](tx, "SELECT sealed FROM ("+thing.query+") WHERE sealed != '' LIMIT 1")
+			if err != nil {
+				return err
+			}
+			if found && (noKey != nil || !vault.opens(text)) {
+				names = append(names, thing.what)
+			}
+		}
+		return nil
+	})
+	return names, errors.Join(err, p.close())
+}
+
+// opens takes a sealed value as JSON has it.
+func (v Vault) opens(text string) bool {
+	sealed, err := base64.StdEncoding.DecodeString(text)
+	if err == nil {
+		_, err = v.Open(sealed)
+	}
+	return err == nil
 }

@@ -46,7 +46,7 @@ func (q *changes) take() []*change {
 // connection runs all that wait, each within a savepoint, so that one that fails leaves the
 // others alone.
 func (s *Store) Write(ctx context.Context, work func(*Tx) error) error {
-	own := &change{tx: &Tx{ctx: context.WithoutCancel(ctx)}, work: work, done: make(chan struct{})}
+	own := &change{tx: &Tx{Vault: s.Vault, ctx: context.WithoutCancel(ctx)}, work: work, done: make(chan struct{})}
 	s.changes.add(own)
 	for waits := true; waits; {
 		select {
@@ -122,6 +122,8 @@ func (c *change) protected() {
 type Tx struct {
 	// Done are run when the transaction is durable, in their order.
 	Done []func()
+	// Vault is that of the store. A restore's transactions have none.
+	Vault Vault
 
 	ctx context.Context
 	on  *connection

@@ -88,6 +88,9 @@ func (p *process) send(base, token, method, path, key, in string, out any) error
 	if answer.StatusCode >= 300 {
 		return fmt.Errorf("%s %s: %d %s", method, path, answer.StatusCode, body)
 	}
+	if out == nil {
+		return nil
+	}
 	return json.Unmarshal(body, out)
 }
 

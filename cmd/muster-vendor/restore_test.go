@@ -3,6 +3,8 @@ package main
 import (
 	"bytes"
 	"encoding/pem"
+	"fmt"
+	"net/http"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
@@ -10,6 +12,7 @@ import (
 	"testing"
 
 	"muster/activation/api"
+	"muster/internal/testing/traces"
 )
 
 // muster runs a command line in this process.
@@ -153,5 +156,44 @@ func TestMailFlags(t *testing.T) {
 		if said := muster(t, c.code, append(append(set, "--json"), c.flags...)...); !strings.Contains(said, c.want) || c.code == 0 && !strings.Contains(said, `"bcc": "d@example.com"`) {
 			t.Errorf("%q: %s", c.flags, said)
 		}
+	}
+}
+
+// A backup has no secret of a receiver. A restore says what needs secrets.key, and that file brings it back. [OPS-7]
+func TestRestoreNeedsTheKeyForSecrets(t *testing.T) {
+	dir, restored, backup := filepath.Join(t.TempDir(), "data"), t.TempDir(), filepath.Join(t.TempDir(), "backup.db")
+	arrived := make(chan bool, 10)
+	shop := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { arrived <- r.URL.Path == "/quentin" }))
+	defer shop.Close()
+	const mail = `{"host": "127.0.0.1", "port": 1, "from": "a@example.org", "to": "b@example.org", "user": "u"%s}`
+	p := startProcess(t, dir)
+	must(t, p.send(p.staff, p.token, "PUT", "mail", "", fmt.Sprintf(mail, `, "password": "zenobia"`), nil))
+	must(t, p.send(p.staff, p.token, "PUT", "webhooks/shop", "", `{"url": "`+shop.URL+`/quentin", "secret": "xerxes of 16 letters"}`, nil))
+	muster(t, 0, "backup", backup, "--data", dir)
+	if found := traces.InDir(t, filepath.Dir(backup), "zenobia", "quentin", "xerxes"); found != nil {
+		t.Errorf("the backup has %q", found)
+	}
+
+	if said := muster(t, 0, "restore", backup, "--data", restored); !strings.Contains(said, "opens the mail password and the webhooks") {
+		t.Errorf("the restore says: %s", said)
+	}
+	p = startProcess(t, restored)
+	if said := muster(t, 0, "status", "--data", restored); !strings.Contains(said, "emails wait") || !strings.Contains(said, "webhook shop gets no events") {
+		t.Errorf("the status without the key: %s", said)
+	}
+	if err := p.send(p.staff, p.token, "PUT", "mail", "", fmt.Sprintf(mail, ""), nil); err == nil {
+		t.Error("the mail server is saved without its lost password")
+	}
+	must(t, p.Process.Kill())
+	_ = p.Wait()
+
+	must(t, os.Rename(filepath.Join(dir, "secrets.key"), filepath.Join(restored, "secrets.key")))
+	if said := muster(t, 0, "restore", backup, "--data", restored, "--replace"); strings.Contains(said, "secrets.key") {
+		t.Errorf("the restore with the key says: %s", said)
+	}
+	p = startProcess(t, restored)
+	must(t, p.send(p.staff, p.token, "POST", "messages/test", "", "", nil))
+	if !<-arrived || strings.Contains(muster(t, 0, "status", "--data", restored), "secrets.key") {
+		t.Error("the key has not brought the webhook and the password back")
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"runtime/debug"
 	"syscall"
 	"time"
 
@@ -28,6 +29,7 @@ import (
 	"muster/internal/owner"
 	"muster/internal/remote"
 	"muster/internal/systemd"
+	"muster/internal/words"
 	"muster/license"
 	"muster/license/issue"
 )
@@ -159,6 +161,9 @@ func (p *program) runServer(s *serving) error {
 	ctx, stopHangups := systemd.HandleHangup(ctx, s.Log)
 	defer stopHangups()
 	memory.Respect(ctx, func() uint64 { return 0 })
+	if os.Getenv("GOGC") == "" {
+		debug.SetGCPercent(gcPercent)
+	}
 	server, err := activation.Start(s.Config)
 	if err != nil {
 		return owner.Explain(s.Data, err)
@@ -216,6 +221,10 @@ To encrypt the file for transport, use a tool such as age.`,
 	return c
 }
 
+// gcPercent keeps the server below 700 MB: the largest usage statement needs about 250 MB of heap, which the garbage
+// collector would double by default, and SQLite has its caches beside that.
+const gcPercent = 40
+
 func (p *program) restore() *cobra.Command {
 	var data string
 	how := store.Restoring{Check: api.CheckFiles, Change: api.Restored}
@@ -224,9 +233,10 @@ func (p *program) restore() *cobra.Command {
 		Short: "Restore an activation server from a backup, after checking it",
 		Long: `restore checks a backup: its pages, the chains of its logs, and the signature of every license file. If nothing is wrong, it becomes the database of the data directory.
 
-Your customers' activation codes keep working. To show them again, the server needs the file secrets.key, which --replace leaves in place. Copy it into a new directory; without it, you can replace the codes one by one.`,
+The file secrets.key opens the activation codes, the tokens of hosts, the mail password and the webhooks. --replace leaves it in place; copy it into a new directory. Without it, codes keep working but can't be shown, and you set the others again.`,
 		Args: cobra.ExactArgs(1),
 		RunE: p.operation(func(args []string) error {
+			unreadable, _ := store.Unreadable(context.Background(), args[0], data) // Restore explains a damaged backup
 			before, err := store.Restore(context.Background(), args[0], data, how)
 			if errors.Is(err, inplace.ErrUnfinished) {
 				return err
@@ -236,6 +246,11 @@ Your customers' activation codes keep working. To show them again, the server ne
 			}
 			if before != "" {
 				fmt.Fprintf(p.stdout, "the old database is in %s now\n", before)
+			}
+			if len(unreadable) > 0 {
+				fmt.Fprintf(p.stderr, "warning: %s lacks the secrets.key that opens %s. Copy that file there before the start. "+
+					"Without it, codes keep working but can't be shown, and you must set hosts, mail server and webhooks again\n",
+					data, words.Joined(unreadable, "and"))
 			}
 			start, err := command.Service().Adopt(data)
 			if err != nil {

@@ -133,7 +133,7 @@ var arrows = map[string][]string{
 	"activation/customer":      {"activation/api", "internal/web", "internal/web/pages", "license", "internal/itemwords"},
 	"activation/hosts":         {"activation/store", "internal/outbound", "internal/web", "license"},
 	"activation/hostedtest":    {"activation", "activation/api", "activation/signer", "admin", "engine/decider", "internal/freeport", "internal/machine", "internal/remote", "license", "license/issue", "server", "server/replica"},
-	"activation/outbox":        {"activation/store", "internal/chain", "internal/outbound"},
+	"activation/outbox":        {"activation/store", "internal/chain", "internal/outbound", "internal/problems"},
 	"activation/outlook":       {"internal/forecast", "license", "license/ledger"},
 	"activation/portal":        {"activation/access", "activation/api", "activation/outbox", "activation/outlook", "activation/signer", "internal/chain", "internal/input", "internal/accounts/forms", "internal/outbound", "internal/web", "internal/web/pages", "license", "license/issue", "internal/itemwords", "internal/web/help"},
 	"activation/hostsync":      {"activation/hosts", "activation/outbox", "activation/sale", "activation/signer", "activation/store", "internal/notices", "internal/web", "license"},

@@ -3,6 +3,7 @@ package traces
 
 import (
 	"bytes"
+	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -50,6 +51,9 @@ func InDir(t testing.TB, dir string, words ...string) (found []string) {
 			return err
 		}
 		data, err := os.ReadFile(path)
+		if errors.Is(err, fs.ErrNotExist) { // a running server has removed it
+			return nil
+		}
 		for _, word := range In(t, data, words...) {
 			found = append(found, e.Name()+": "+word)
 		}
