@@ -176,8 +176,12 @@ func (l *alerting) editAlerts(r *http.Request, what string, change func(s *alert
 			after = before[0].V
 		}
 		was := after.view()
+		hadMail, hadWebhook := after.Mail != nil, after.Webhook != nil
 		if err := change(&after, c.Unix()); err != nil {
 			return err
+		}
+		if hadMail && after.Mail == nil || hadWebhook && after.Webhook == nil {
+			c.NoteErasure() // of its password or secret
 		}
 		if err := l.settings.Put(c, 1, &after); err != nil {
 			return err

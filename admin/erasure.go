@@ -117,8 +117,9 @@ func personalIn(p *catalog.Project) chain.Personal {
 
 func (a *erasureAPI) finish(r *http.Request, p *catalog.Project) (state ErasureState, err error) {
 	err = a.Do(r.Context(), func(c *engine.Core) (err error) {
+		c.EraseRefusedValues(p)
 		if c.IsErased(p) {
-			c.AdvancePurge() // for a follower that is later than the leader
+			c.AdvancePurge() // a follower of an older release does not ask for the entries that its purge needs
 		} else {
 			c.FinishErasure(p)
 			err = a.record(c, r, "project.erase", p.ID, nil, nil)

@@ -105,6 +105,9 @@ func (c *Core) CountUseByDevice(on bool) error {
 			c.write(&useDeletedEffect{})
 		}
 	}
+	if !on { // also if it was off: release 1.2 left the rows in the files
+		c.NoteErasure()
+	}
 	c.beginCounting()
 	return nil
 }

@@ -80,6 +80,7 @@ func (c *Core) EditProject(id string, change catalog.ProjectEdit) (*catalog.Proj
 		e := noLabelsEffect{p.Ordinal}
 		c.body = e.append(c.body)
 		e.apply(c)
+		c.NoteErasure()
 	}
 	return p, err
 }

@@ -238,7 +238,7 @@ func (e *refusalEffect) read(r *reader) {
 
 func (e *refusalEffect) apply(c *Core) {
 	r := (*refusalRow)(c.refusalTable.Edit(e.row, c.index))
-	if c.derived && !e.refusal.served {
+	if c.derived && !e.refusal.served && *r != e.refusal { // an erasure changes only the text
 		c.refusals.touch(e.row, r.refusalKey, e.refusal.refusalKey)
 	}
 	*r = e.refusal

@@ -26,8 +26,18 @@ func erasedKey(p *catalog.Project) catalog.ObjectKey {
 // LastErasure is the newest entry that has erased something, 0 if there is none.
 func (c *Core) LastErasure() uint64 { return c.ObjectIndex(lastErasureKey) }
 
-// NoteErasure says that the batch under way erases something.
-func (c *Core) NoteErasure() { c.PutObject(lastErasureKey, marker) }
+// NoteErasure says that the batch under way deletes personal data or a secret [OPS-7].
+func (c *Core) NoteErasure() {
+	if c.Agreed() >= ErasuresSince {
+		c.PutObject(lastErasureKey, marker)
+	}
+}
+
+// IsErasure reports whether the body of an entry notes an erasure. It is for nodes that have no state.
+func IsErasure(body []byte) (bool, error) {
+	data, err := ObjectIn(body, lastErasureKey)
+	return data != nil, err
+}
 
 // AdvancePurge makes an entry that changes nothing. An idle server needs some to get rid of its older ones.
 func (c *Core) AdvancePurge() { c.PutObject(purgeFillerKey, marker) }
@@ -59,13 +69,18 @@ func (c *Core) EraseLabels(p *catalog.Project, from uint32) (erased []DeviceView
 	found, next := c.FindDevices(&DeviceFilter{Project: p.Ordinal}, from, erasedAtOnce)
 	erased = slices.DeleteFunc(found, func(d DeviceView) bool { return c.usedByOthers(&d, p.Organization) })
 	for _, d := range erased {
-		if d.Name() != "" {
-			cl, _ := c.client(&d.UUID)
-			c.forgetLabels(cl.primary)
-			c.NoteErasure()
-		}
+		cl, _ := c.client(&d.UUID)
+		c.eraseLabels(cl.primary)
 	}
 	return erased, next
+}
+
+// eraseLabels deletes the labels of the client with a primary row, also from the files.
+func (c *Core) eraseLabels(primary uint32) {
+	if c.label(primary) != "" || c.ownLabel(primary) != "" {
+		c.forgetLabels(primary)
+		c.NoteErasure()
+	}
 }
 
 func (c *Core) usedByOthers(d *DeviceView, organization string) bool {
@@ -75,8 +90,24 @@ func (c *Core) usedByOthers(d *DeviceView, organization string) bool {
 	})
 }
 
+// EraseRefusedValues deletes what a project's refused devices have asked for, such as the name of a process.
+func (c *Core) EraseRefusedValues(p *catalog.Project) {
+	erased := false
+	for row := uint32(0); row < c.refusalTable.Rows(); row += rowsPerRefusal {
+		if r := c.refusalRow(row); r.project == p.Ordinal && c.askedRow(row).length > 0 {
+			e := refusalEffect{row: row, refusal: *r}
+			c.body = e.append(c.body)
+			e.apply(c)
+			erased = true
+		}
+	}
+	if erased {
+		c.NoteErasure()
+	}
+}
+
 // FinishErasure marks a project as erased.
 func (c *Core) FinishErasure(p *catalog.Project) {
 	c.PutObject(erasedKey(p), marker)
-	c.NoteErasure()
+	c.PutObject(lastErasureKey, marker)
 }

@@ -61,6 +61,9 @@ func (c *Core) deny(n denial) {
 
 func (s *state) refusalRow(n uint32) *refusalRow { return (*refusalRow)(s.refusalTable.At(n)) }
 
+// askedRow belongs to the refusal in row n.
+func (s *state) askedRow(n uint32) *askedRow { return (*askedRow)(s.refusalTable.At(n + 1)) }
+
 func (c *Core) indexRefusals() {
 	c.refusals = indexRecent(c.refusalTable.Rows(), rowsPerRefusal, func(row uint32) (refusalKey, uint32) {
 		return c.refusalRow(row).refusalKey, c.refusalRow(row).last
@@ -68,10 +71,13 @@ func (c *Core) indexRefusals() {
 }
 
 func (c *Core) noteRefusal(n *denial) {
-	e := refusalEffect{asked: newAskedRow(askedValue(n.code, n.checkIn)), refusal: refusalRow{
+	e := refusalEffect{refusal: refusalRow{
 		refusalKey: n.refusalKey, item: n.item, since: c.second, last: c.second, times: 1,
 		code: uint16(n.code), cause: uint16(n.cause),
 	}}
+	if !c.IsErased(c.catalog.ProjectAt(n.project)) {
+		e.asked = newAskedRow(askedValue(n.code, n.checkIn))
+	}
 	var known bool
 	if e.row, known = c.refusals.find(n.refusalKey); !known {
 		e.row = c.nextRefusalRow()
@@ -178,7 +184,7 @@ func (c *Core) Refusals(since int64, from uint32) (list []Refusal, next uint32) 
 			list = append(list, Refusal{
 				Record:  Record{UUID: r.uuid, Time: int64(r.last), Item: r.item, Code: Code(r.code), Cause: Cause(r.cause)},
 				Project: r.project, Since: int64(r.since), Times: int(r.times), Served: r.served,
-				Asked: string((*askedRow)(c.refusalTable.At(row + 1)).bytes()),
+				Asked: string(c.askedRow(row).bytes()),
 			})
 		}
 	}

@@ -173,7 +173,7 @@ func (c *Core) RemoveDevice(uuid [16]byte) error {
 		return c.errStillHeld(uuid, at)
 	}
 	if cl.row.flags&flagRemoved == 0 {
-		c.forgetLabels(cl.primary)
+		c.eraseLabels(cl.primary)
 		c.setFlags(cl.primary, cl.row.flags|flagRemoved)
 	}
 	return nil

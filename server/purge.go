@@ -17,14 +17,15 @@ var purgeFails = problems.Lasting{
 // purge takes the next step that removes erased names from this node's files [SALE-7].
 func (s *Server) purge() {
 	if s.Disk.Low.Load() {
+		s.Purging.Store(false)
 		return
 	}
 	step, err := s.Store.Purge(s.Decider.Stats.Erasure.Load())
 	s.Problems.Note(purgeFails, err)
-	if err != nil || step == storage.PurgeDone || step == storage.PurgeBackup {
-		return
+	s.Purging.Store(err == nil && step != storage.PurgeDone && step != storage.PurgeBackup)
+	if s.Purging.Load() {
+		go advancePurge(s.Decider, step) // a cluster's commit may take long, and the disk has to be watched meanwhile
 	}
-	go advancePurge(s.Decider, step) // a cluster's commit may take long, and the disk has to be watched meanwhile
 }
 
 func advancePurge(d *decider.Decider, step storage.PurgeStep) {

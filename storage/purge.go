@@ -1,6 +1,10 @@
 package storage
 
-import "sync/atomic"
+import (
+	"sync/atomic"
+
+	"muster/storage/journal"
+)
 
 // Erased names stay in the journal, and in older versions of pages. A backup copies both. So each node purges its files
 // after an erasure [SALE-7]:
@@ -33,27 +37,42 @@ func (s *Store) Purged(erasure uint64) bool { return erasure <= s.purge.done.Loa
 
 // Purge begins or continues the purge for the newest erasure. One goroutine calls it.
 func (s *Store) Purge(erasure uint64) (PurgeStep, error) {
-	p := &s.purge
-	if s.Purged(erasure) {
+	step, err := s.purge.advance(s.Journal, erasure)
+	if step == PurgeCheckpoint && s.keeping.any() {
+		step = PurgeBackup
+	}
+	return step, err
+}
+
+func (p *purge) advance(j *journal.Journal, erasure uint64) (PurgeStep, error) {
+	if erasure <= p.done.Load() {
 		return PurgeDone, nil
 	}
 	if p.erasure != erasure {
-		record := s.Journal.LastIndex()
-		if err := s.Journal.Discard(); err != nil {
+		record := j.LastIndex()
+		if err := j.Discard(); err != nil {
 			return PurgeEntry, err
 		}
 		p.erasure, p.record = erasure, record
 	}
 	switch {
-	case s.Journal.FirstIndex() > p.record:
+	case j.FirstIndex() > p.record:
 		p.done.Store(erasure)
 		return PurgeDone, nil
-	case s.Journal.SegmentStart() <= p.record:
+	case j.SegmentStart() <= p.record:
 		return PurgeEntry, nil
-	case s.keeping.any():
-		return PurgeBackup, nil
 	}
 	return PurgeCheckpoint, nil
+}
+
+// Purge is [Store.Purge] for a witness. It needs no checkpoint: [Witness.Release] takes that step.
+func (w *Witness) Purge() (PurgeStep, error) {
+	w.giving.Lock()
+	defer w.giving.Unlock()
+	w.mu.Lock()
+	erasure := w.base.Erasure
+	w.mu.Unlock()
+	return w.purge.advance(w.Log.Journal(), erasure)
 }
 
 // findPurged notes which entries were gone before this start.

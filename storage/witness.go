@@ -22,6 +22,7 @@ type Witness struct {
 	media  Media
 	opt    Options
 	giving sync.Mutex // held while entries of the log are given up
+	purge  purge      // guarded by giving
 
 	mu   sync.Mutex  // guards what follows
 	base witnessBase // its index is that of the last final entry
@@ -29,8 +30,9 @@ type Witness struct {
 
 // witnessBase is where the log of a witness begins to count, in a file of its own.
 type witnessBase struct {
-	Index   uint64 `json:"index"`   // entry up to which the members are known
-	Members []byte `json:"members"` // see [muster/storage/cluster.Members]
+	Index   uint64 `json:"index"`             // entry up to which the members are known
+	Members []byte `json:"members"`           // see [muster/storage/cluster.Members]
+	Erasure uint64 `json:"erasure,omitempty"` // the newest entry that has erased something
 	// Anew restarts the log with that entry, after that state.
 	Anew *raftlog.State `json:"anew,omitempty"`
 	Term uint64         `json:"term,omitempty"` // of the entry, for Anew
@@ -71,6 +73,7 @@ func (w *Witness) open(from uint64) (err error) {
 	if err != nil {
 		return fmt.Errorf("journal in %s: %w", w.media.Journal, err)
 	}
+	w.purge.done.Store(max(w.Log.OldestAtOpen(), 1) - 1)
 	return nil
 }
 
@@ -89,7 +92,11 @@ func (w *Witness) final(index uint64, c raftlog.Content) error {
 	if members != nil {
 		w.base.Members = append([]byte(nil), members...)
 	}
-	return nil
+	erases, err := engine.IsErasure(c.Effects)
+	if erases {
+		w.base.Erasure = index
+	}
+	return err
 }
 
 // Members are the nodes of the cluster as the last final entry has them, and its index.

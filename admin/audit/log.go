@@ -36,8 +36,6 @@ const (
 	perObject = 64
 	// objectsMax bounds what is kept; the oldest 64 entries go.
 	objectsMax = 2000
-	// EntriesMax is how many entries a server keeps.
-	EntriesMax = perObject * objectsMax
 )
 
 // Log writes and reads the audit of a server.

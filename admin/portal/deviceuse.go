@@ -96,7 +96,7 @@ func switchDeviceUse(x *pageRequest) error {
 		if err := x.api.Change(http.MethodPut, "server/device-use", admin.DeviceUseSetting{Enabled: enabled}, nil); err != nil {
 			return err
 		}
-		notice := "Use by device is deleted, and no longer counted."
+		notice := "Use by device is deleted, and no longer counted. Earlier backups still contain it."
 		if enabled {
 			notice = "Use is counted by device from now on."
 		}

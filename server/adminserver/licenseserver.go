@@ -55,7 +55,22 @@ func (s licenseServer) CheckpointFails() bool {
 }
 
 func (s licenseServer) Backup(w io.Writer) error {
+	if !s.awaitPurge() {
+		s.server.Log.Warn("this backup may contain data that was deleted shortly before; take another one later")
+	}
 	return s.server.Dir.Backup(w, s.server.Store, time.Now(), s.between)
+}
+
+// purgeWait is how long a backup waits for deleted data to leave the files. Clients wait a minute for the first byte.
+const purgeWait = 45 * time.Second
+
+// awaitPurge reports whether the files are free of deleted data [OPS-7]. It does not wait for a purge that can't go on.
+func (s licenseServer) awaitPurge() bool {
+	erasure, until := s.server.Decider.Stats.Erasure.Load(), time.Now().Add(purgeWait)
+	for !s.Purged(erasure) && s.condition().State != admin.StateNotServing && time.Now().Before(until) {
+		time.Sleep(100 * time.Millisecond)
+	}
+	return s.Purged(erasure)
 }
 
 func (s licenseServer) FirstPassword(project string) string {

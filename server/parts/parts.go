@@ -40,6 +40,7 @@ type Parts struct {
 
 	Store   *storage.Store // nil until the state is recovered, like Decider
 	Decider *decider.Decider
+	Purging atomic.Bool // erased data leaves the files once further entries come
 }
 
 // Disk is how much room there is for the data directory.

@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"muster/engine"
 	"muster/engine/decider"
 	"muster/storage/cluster"
 )
@@ -88,7 +90,7 @@ func (r *Replica) maintainLeader(ctx context.Context, ask bool) error {
 	if err == nil && (ask || copied || len(r.withoutDevices()) > 0) {
 		var infos map[uint64]nodeInfo
 		if infos, err = r.findDevices(ctx); err == nil {
-			err = r.tendOutdated(infos)
+			err = errors.Join(r.tendOutdated(infos), r.advancePurges(infos))
 		}
 	}
 	if err == nil && ask {
@@ -96,6 +98,17 @@ func (r *Replica) maintainLeader(ctx context.Context, ask bool) error {
 		err = errors.Join(r.recordEpoch(ctx), r.recordRestores(ctx))
 	}
 	return err
+}
+
+// advancePurges makes an entry for the nodes that have learned of an erasure later than this one.
+func (r *Replica) advancePurges(infos map[uint64]nodeInfo) error {
+	if !slices.ContainsFunc(slices.Collect(maps.Values(infos)), func(i nodeInfo) bool { return i.Purging }) {
+		return nil
+	}
+	return r.edit(func(c *engine.Core) error {
+		c.AdvancePurge()
+		return nil
+	})
 }
 
 // promote gives a vote to nodes that have caught up, and completes half-done changes.

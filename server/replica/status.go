@@ -51,6 +51,8 @@ type nodeInfo struct {
 	Stuck    bool `json:"stuck,omitempty"`
 	// Diverged says that it has confirmed changes that its cluster lacks, and takes no part.
 	Diverged bool `json:"diverged,omitempty"`
+	// Purging says that it needs further entries to remove erased data from its files.
+	Purging bool `json:"purging,omitempty"`
 	// First is the entry after which the log of a witness begins.
 	First uint64 `json:"first,omitempty"`
 	// LeftRunning are the addresses of nodes that this leader went on without, and that run on without giving way.
@@ -90,7 +92,7 @@ func (r *Replica) info() (i nodeInfo, ok bool) {
 	licensed := n.Store.Core.Catalog()
 	i = nodeInfo{
 		Server: licensed.Server.String(), Foreign: foreignLicenses(licensed), Misplaced: r.connections.Misplaced(),
-		Problems: ownProblems(n), Stopping: r.stopping.Load(),
+		Problems: ownProblems(n), Stopping: r.stopping.Load(), Purging: n.Purging.Load(),
 		Unreached: r.connections.Unreached(), Copies: r.copies.at(n.Now()), Refusing: refusing(n.Secure),
 		others: others{append(slices.Clone(known.Peers), self), known.At}, Posts: posts, Devices: devicesAt(r.config.Listen, *r.address.Load(), n.Port.Addr()), Handshake: n.Identity.Public.HandshakeKey,
 		Version: build.Version(), Level: catalog.OwnLevel, Started: n.Started, Time: n.Clock.Corrected(), Leads: r.leads.Load(), Alone: member.Alone(), Index: n.Decider.Stats.Index.Load(),

@@ -11,6 +11,7 @@ import (
 	"net"
 	"net/http"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"muster/engine/catalog"
@@ -41,7 +42,8 @@ type Witness struct {
 	connections *cluster.Connections
 	asked       *nodeListener
 	began       time.Time
-	renewed     time.Time // when it has noted a further start
+	renewed     time.Time   // when it has noted a further start
+	purging     atomic.Bool // see nodeInfo
 
 	asks chan func() error // what Run does for other goroutines; an error ends it
 	quit chan struct{}     // closed when the witness closes
@@ -262,7 +264,9 @@ func (w *Witness) maintain(ctx context.Context) error {
 		w.renewed = time.Now()
 		w.connections.Renew(w.file.Starts)
 	}
-	if err = errors.Join(err, w.keeps.Release(below)); err != nil {
+	step, purgeErr := w.keeps.Purge()
+	w.purging.Store(step == storage.PurgeEntry)
+	if err = errors.Join(err, purgeErr, w.keeps.Release(below)); err != nil {
 		w.log.Warn("the witness could not be brought up to date; it is tried again", "error", err)
 	}
 	if answers == 0 && !w.file.Diverged {
@@ -293,6 +297,7 @@ func (w *Witness) routes() *http.ServeMux {
 		info := nodeInfo{
 			Version: build.Version(), Level: catalog.OwnLevel, Started: w.began, Time: time.Now().UnixNano(), Index: index,
 			DiskFree: free, DiskLow: free < w.config.DiskFloor, others: others{members.Others(0), index}, Unreached: w.connections.Unreached(),
+			Purging: w.purging.Load(),
 		}
 		w.with(func(m *cluster.Member) {
 			m.Ask(func(x *cluster.Raft) {

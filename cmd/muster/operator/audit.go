@@ -8,7 +8,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"muster/admin/audit"
 	"muster/internal/chain"
 	"muster/internal/remote"
 	"muster/internal/words"
@@ -84,8 +83,8 @@ func auditVerifyCommand() *cobra.Command {
 			if v.Entries == 1 {
 				entries = fmt.Sprintf("1 entry, number %d, is", v.First)
 			}
-			fmt.Fprintf(cmd.OutOrStdout(), "%s whole and in order; the last one has the hash %s\n", entries, v.Head)
-			fmt.Fprintln(cmd.OutOrStdout(), beginning(&v))
+			fmt.Fprintf(cmd.OutOrStdout(), "%s whole and in order; %s; the last one has the hash %s\n",
+				entries, beginning(&v), v.Head)
 			if v.Redacted > 0 {
 				fmt.Fprintf(cmd.OutOrStdout(), "recorded erasures have changed %d of them\n", v.Redacted)
 			}
@@ -96,12 +95,11 @@ func auditVerifyCommand() *cobra.Command {
 	return cmd
 }
 
-// beginning says where an export begins. The chain can't show who removed earlier entries.
+// beginning says where an export begins. A full audit drops its oldest entries, and so could a forger.
 func beginning(v *chain.Verified) string {
-	text := "it begins on " + words.Minute(v.Began) + " UTC"
+	text := "the log begins on " + words.Minute(v.Began) + " UTC"
 	if v.First == 1 {
-		return text + ", with the server's first entry"
+		return text + " with the server's first entry"
 	}
-	return text + ", and lacks " + words.Plural(v.First-1, "earlier entry", "earlier entries") +
-		"; a server drops its oldest entries only beyond " + words.Number(audit.EntriesMax)
+	return text + " and lacks " + words.Plural(v.First-1, "earlier entry", "earlier entries")
 }

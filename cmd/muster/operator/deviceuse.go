@@ -86,6 +86,9 @@ func (a *connection) countUseCommand() *cobra.Command {
 			method, in = http.MethodPut, admin.DeviceUseSetting{Enabled: args[0] == "on"}
 		}
 		return showAnswer(s, method, remote.Path("server", "device-use"), in, func(t *table, is *admin.DeviceUseSetting) {
+			if in != nil && !is.Enabled {
+				s.lines([]string{"the stored use leaves the data directory within a minute; earlier backups still contain it"})
+			}
 			t.row("use is counted by device", is.Enabled)
 		})
 	})

@@ -52,9 +52,11 @@ func TestAPIAccounts(t *testing.T) { // [OPS-2] [OPS-3]
 	}
 	write(export)
 	verified := c.ok([]string{"audit", "verify", path}).stdout
-	if !strings.HasPrefix(verified, "4 entries, 1 to 4, are whole") {
+	if !strings.HasPrefix(verified, "4 entries, 1 to 4, are whole") || !strings.Contains(verified, "first entry") {
 		t.Errorf("verified: %s", verified)
 	}
+	_, later, _ := strings.Cut(export, "\n")
+	c.okWith(later, words("audit verify -"), "the log begins on ", "lacks 1 earlier entry")
 	head := verified[strings.LastIndex(strings.TrimSpace(verified), " ")+1:]
 	c.ok([]string{"audit", "verify", "--head", strings.TrimSpace(head), path})
 	write(strings.Replace(export, `"eyes"`, `"ears"`, 1))
