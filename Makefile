@@ -166,6 +166,10 @@ outages: ## Proofs: cut the network of a cluster; as root
 faults: ## Proofs: fail each system call in turn; needs strace
 	MUSTER_FAULTS=all $(GO) test ./internal/testing/e2e ./cmd/muster-vendor ./client/spool -p 1 -count=1 -v -timeout 0 -run '^TestFailedCalls$$' | grep --line-buffered -v -e '^=== '
 
+# 100 callers repeat each costly request for a minute, and the servers' memory is measured. It takes a quarter of an hour.
+flood: ## Proofs: flood both servers with costly requests
+	$(GO) test ./internal/testing/e2e -count=1 -v -timeout 0 -run '^TestWeakCallers' -flood 1m | grep --line-buffered -v -e '^=== '
+
 guest: ## Proofs: test the .deb and the image in qemu; as root
 	$(GO) test -tags guest ./internal/testing/guest -count=1 -v -vet=off -timeout 2h $(if $(ONLY),'$(ONLY)')
 

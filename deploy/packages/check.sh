@@ -71,6 +71,7 @@ test -n "$before"
 test -s "$COPY/root/var/lib/muster/setup-code"
 license "$before"
 says "3 scans counted" scan 3
+says '"passwordSet": true' in_copy muster project list --json
 stop
 
 echo "== deb: upgrade"

@@ -42,6 +42,18 @@ func built(t *testing.T) string {
 	return filepath.Join(buildDir, "muster")
 }
 
+// builtVendor is the vendor's program, beside the server's.
+func builtVendor(t *testing.T) string {
+	t.Helper()
+	dir := filepath.Dir(built(t))
+	build := exec.Command("go", "build", "-o", dir+"/", "muster/cmd/muster-vendor")
+	build.Env = proof.BuildEnv()
+	if out, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("go build: %v\n%s", err, out)
+	}
+	return filepath.Join(dir, "muster-vendor")
+}
+
 var (
 	buildOnce sync.Once
 	buildDir  string // of the built programs

@@ -157,11 +157,7 @@ func TestDemoFindsDifference(t *testing.T) {
 // all the same.
 func TestDemoWithVendor(t *testing.T) {
 	proof.Long(t)
-	build := exec.Command("go", "build", "-o", filepath.Dir(built(t))+"/", "muster/cmd/muster-vendor")
-	build.Env = proof.BuildEnv()
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
+	builtVendor(t)
 	d := startDemo(t, "--vendor", "--devices", "20")
 	page := followLink(t, d.facts["vendor staff"])
 	wantAll(t, "the vendor's customers", page("customers"), "This is a demo", "Riverside Logistics", "Alpine Freight")

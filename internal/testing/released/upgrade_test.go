@@ -80,17 +80,29 @@ func TestUpgradeOfServer(t *testing.T) {
 			if d, err := client.Check(ctx, client.CheckOptions{LicenseKey: s.Key}); err != nil || !d.OK {
 				t.Errorf("the check of an older server: %v\n%v", err, d)
 			}
-			o.Binary = now
+			o.Binary, o.Args = now, []string{"--project-passwords=auto"} // as the shipped settings have it
 			if err := errors.Join(s.Stop(30*time.Second), s.Restart(o), fleet.Reconnect(ctx)); err != nil {
 				t.Fatal(err)
 			}
 			run()
+			staysOpen(ctx, t, s)
 			if old {
 				u := newUpgrade(ctx, t, &bench.Cluster{Servers: []*bench.Server{s}})
 				u.useEverything(0, "300")
 				u.goesBack(was)
 			}
 		})
+	}
+}
+
+// staysOpen checks that an upgrade changes no license key, and that new projects still have no password. [PRJ-8]
+func staysOpen(ctx context.Context, t *testing.T, s *bench.Server) {
+	if d, err := client.Check(ctx, client.CheckOptions{LicenseKey: s.Key}); err != nil || !d.OK {
+		t.Errorf("the check of the earlier key: %v\n%v", err, d)
+	}
+	made, err := s.Send(ctx, "POST", "/api/v1/projects", "application/json", []byte(`{"name": "After the upgrade"}`))
+	if err != nil || !bytes.Contains(made, []byte(`"passwordSet": false`)) {
+		t.Errorf("a new project: %v\n%s", err, made)
 	}
 }
 
