@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// budgetBed has a handler that reads the body, reserves a place for a GET, and answers when it is told to.
+// budgetBed has a handler that reads the body, or reserves a place, and answers at the end of the test.
 type budgetBed struct {
 	Budget
 	answer chan struct{}

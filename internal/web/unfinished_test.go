@@ -58,7 +58,7 @@ func (b *portBed) connect(caller string, requests, answerBytes int) *fakeConn {
 	return client
 }
 
-// A caller who takes all connections loses its own, and a new connection has time for its request. [OPS-6]
+// On a full port, the heaviest caller loses connections, and a new connection has time for its request. [OPS-6]
 func TestOneCallerClosesNoPort(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newPortBed(t, 32)
