@@ -12,7 +12,7 @@ import (
 // The limits of a [Budget]. One caller gets less than the whole, so the others are served beside it.
 const (
 	bodyFree      = 16 << 10 // bytes of each body that don't count
-	bodiesMax     = 32 << 20 // bytes of all other requests, beyond which a body is refused
+	bodiesMax     = 32 << 20 // bytes of the other bodies of its group, beyond which a body is refused
 	callerBodyMax = 8 << 20  // bytes of a caller's bodies beside its first one
 
 	groupCostlyMax  = 3 // costly requests at a time, of all callers with the same rights
@@ -24,7 +24,6 @@ const (
 // the requests that have called [Reserve]. The zero value is ready for use.
 type Budget struct {
 	mu     sync.Mutex
-	bytes  int64
 	shares map[shareKey]*share
 }
 
@@ -41,13 +40,13 @@ type share struct {
 
 // claim is a request's part of the budget. The budget's mutex guards it, since a proxy reads the body concurrently.
 type claim struct {
-	budget *Budget
-	who    shareKey
-	joined []shareKey
-	payer  *share // of bytes
-	bytes  int64
-	costly []*share
-	ended  bool
+	budget       *Budget
+	who          shareKey
+	joined       []shareKey
+	payer, group *share // of bytes
+	bytes        int64
+	costly       []*share
+	ended        bool
 }
 
 type claimKey struct{}
@@ -71,7 +70,7 @@ func (b *Budget) Track(next http.Handler) http.Handler {
 }
 
 // NameCaller says who has sent the request with this context; until then, its network counts as the caller.
-// Callers with the same rights form a group, so weaker ones can't keep stronger ones waiting.
+// Callers with the same rights form a group, with limits of its own: weaker ones can't hold up stronger ones.
 func NameCaller(ctx context.Context, group, caller string) {
 	nameConnection(ctx, caller)
 	if c, ok := ctx.Value(claimKey{}).(*claim); ok {
@@ -149,13 +148,13 @@ func (c *claim) charge(bytes int64) error {
 		return nil
 	}
 	if c.payer == nil {
-		c.payer = c.join(c.who)
+		c.payer, c.group = c.join(c.who), c.join(shareKey{group: c.who.group})
 	}
 	caller := c.payer
 	caller.first = cmp.Or(caller.first, c)
 	c.addBytes(bytes)
 	own := c != caller.first && caller.bytes-caller.first.bytes > callerBodyMax
-	if own || b.bytes-c.bytes > bodiesMax {
+	if own || c.group.bytes-c.bytes > bodiesMax {
 		c.refund() // at once, or other uploads would be refused for these bytes
 		return busy("uploads", own)
 	}
@@ -172,7 +171,7 @@ func (c *claim) refund() {
 func (c *claim) addBytes(bytes int64) {
 	c.bytes += bytes
 	c.payer.bytes += bytes
-	c.budget.bytes += bytes
+	c.group.bytes += bytes
 }
 
 func (c *claim) end() {
