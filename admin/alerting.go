@@ -175,13 +175,12 @@ func (l *alerting) editAlerts(r *http.Request, what string, change func(s *alert
 		if len(before) > 0 {
 			after = before[0].V
 		}
-		was := after.view()
-		hadMail, hadWebhook := after.Mail != nil, after.Webhook != nil
+		was, secrets := after.view(), after.secrets()
 		if err := change(&after, c.Unix()); err != nil {
 			return err
 		}
-		if hadMail && after.Mail == nil || hadWebhook && after.Webhook == nil {
-			c.NoteErasure() // of its password or secret
+		if slices.ContainsFunc(secrets, func(s string) bool { return s != "" && !slices.Contains(after.secrets(), s) }) {
+			c.NoteErasure()
 		}
 		if err := l.settings.Put(c, 1, &after); err != nil {
 			return err
@@ -192,6 +191,17 @@ func (l *alerting) editAlerts(r *http.Request, what string, change func(s *alert
 		l.wake()
 	}
 	return after, err
+}
+
+// secrets are the values that have to leave the files when they are removed or replaced [OPS-7].
+func (s *alertSettings) secrets() (list []string) {
+	if s.Mail != nil {
+		list = append(list, s.Mail.Password)
+	}
+	if s.Webhook != nil {
+		list = append(list, s.Webhook.URL, s.Webhook.Secret)
+	}
+	return list
 }
 
 // portalURL is where links in messages lead; it ends with a slash.

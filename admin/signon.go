@@ -187,6 +187,9 @@ func (a *signOnAPI) change(r *http.Request, change func(*engine.Core, *signon.Se
 		if err != nil {
 			return err
 		}
+		if before != nil && before.ClientSecret != "" && (after == nil || after.ClientSecret != before.ClientSecret) {
+			c.NoteErasure()
+		}
 		if after == nil {
 			a.provided.Remove(c, 1)
 		} else if err := a.provided.Put(c, 1, after); err != nil {

@@ -55,14 +55,20 @@ func TestDeletedIsGone(t *testing.T) {
 	}
 }
 
-func TestRemovedReceiversAreForgotten(t *testing.T) {
+func TestRemovedSecretsAreGone(t *testing.T) {
 	proof.Slow(t)
 	c := newCLI(t)
+	call := func(method, path string, in any) { must(t, c.root().call(t.Context(), method, path, in, nil)) }
 	plantSecrets(t, c.root(), "alerts/mail", "alerts/webhook")
-	c.wantTraces(true, "secretofmail", "secretofwebhook")
-	must(t, c.root().call(t.Context(), "DELETE", "alerts/mail", nil, nil))
-	must(t, c.root().call(t.Context(), "DELETE", "alerts/webhook", nil, nil))
+	call("PUT", "sign-on", map[string]any{
+		"issuer": "http://127.0.0.1:1", "clientId": "muster", "admins": []string{"a"}, "secret": "SecretOfSignOn",
+	})
+	c.wantTraces(true, "secretofmail", "secretofwebhook", "secretofsignon")
+	call("DELETE", "alerts/mail", nil)
+	call("PUT", "alerts/webhook", map[string]string{"url": "http://127.0.0.1:1/", "secret": "another one of 16 letters"})
 	c.wantTraces(false, "secretofmail", "secretofwebhook", "secretofpath")
+	call("DELETE", "sign-on", nil)
+	c.wantTraces(false, "secretofsignon")
 }
 
 func TestErasureReachesRefusals(t *testing.T) { // [SALE-7]

@@ -47,11 +47,11 @@ func unpacked(t testing.TB, data []byte) []byte {
 func InDir(t testing.TB, dir string, words ...string) (found []string) {
 	t.Helper()
 	err := filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
-		if err != nil || !e.Type().IsRegular() || filepath.Base(filepath.Dir(path)) == "backups" {
-			return err
+		var data []byte
+		if err == nil && e.Type().IsRegular() && filepath.Base(filepath.Dir(path)) != "backups" {
+			data, err = os.ReadFile(path)
 		}
-		data, err := os.ReadFile(path)
-		if errors.Is(err, fs.ErrNotExist) { // a running server has removed it
+		if errors.Is(err, fs.ErrNotExist) && path != dir { // a running server has removed it
 			return nil
 		}
 		for _, word := range In(t, data, words...) {
