@@ -152,7 +152,8 @@ func LostSecrets(tx *store.Tx) (list []problems.Lasting, err error) {
 	add := func(subject, text string) {
 		list = append(list, problems.Lasting{
 			Kind: problems.Setting, Subject: subject, Urgent: true, Text: text, Page: "messages",
-			Advice: "set it again, or put the former secrets.key into the data directory and restart",
+			Advice: "set it again. Or put the former secrets.key back and restart, but only if you have sold and set " +
+				"nothing since the restore: that key does not open newer secrets",
 		})
 	}
 	lost, err := PasswordIsLost(tx)

@@ -11,6 +11,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"muster/internal/files"
 )
@@ -66,10 +67,10 @@ var sealedThings = []struct {
 	what, query string
 	since       int
 }{
-	{"the activation codes", "SELECT doc ->> '$.code' AS sealed FROM entitlements", 1},
-	{"the tokens of hosts", "SELECT doc ->> '$.token' AS sealed FROM hosts", 7},
-	{"the mail password", "SELECT doc ->> '$.sealed' AS sealed FROM settings WHERE name = 'mail'", sealedSecretsFormat},
-	{"the webhooks", "SELECT doc ->> '$.sealed' AS sealed FROM webhooks", sealedSecretsFormat},
+	{"the activation codes", "SELECT id, doc ->> '$.code' AS sealed FROM entitlements", 1},
+	{"the tokens of hosts", "SELECT id, doc ->> '$.token' AS sealed FROM hosts", 7},
+	{"the mail password", "SELECT id, doc ->> '$.sealed' AS sealed FROM settings WHERE name = 'mail'", sealedSecretsFormat},
+	{"the webhooks", "SELECT id, doc ->> '$.sealed' AS sealed FROM webhooks", sealedSecretsFormat},
 }
 
 // Unreadable names the sealed parts of a backup that the key in a data directory does not open.
@@ -90,11 +91,13 @@ func Unreadable(ctx context.Context, backup, dir string) (names []string, err er
 			if format < thing.since {
 				continue
 			}
-			text, found, err := Value[string](tx, "SELECT sealed FROM ("+thing.query+") WHERE sealed != '' LIMIT 1")
+			// Each restore without the key begins a new one, so the oldest and the newest value may differ.
+			texts, err := Values[string](tx, "WITH t AS (SELECT * FROM ("+thing.query+") WHERE sealed != '') "+
+				"SELECT sealed FROM t WHERE id IN ((SELECT min(id) FROM t), (SELECT max(id) FROM t))")
 			if err != nil {
 				return err
 			}
-			if found && (noKey != nil || !vault.opens(text)) {
+			if slices.ContainsFunc(texts, func(text string) bool { return noKey != nil || !vault.opens(text) }) {
 				names = append(names, thing.what)
 			}
 		}
