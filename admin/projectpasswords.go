@@ -29,7 +29,8 @@ func hasOthers(cat *catalog.Catalog, p *catalog.Project) bool {
 	return false
 }
 
-// openWarnings name the projects that other projects' keys open, for a caller who has created or opened a project.
+// openWarnings name the projects that other projects' keys open, for a caller who has created a project or changed
+// its password. One in a grace period is left out: its operator has taken the advice.
 func openWarnings(cat *catalog.Catalog, changed *catalog.Project) []string {
 	var open []string
 	for p := range catalog.All(cat.Projects) {

@@ -343,8 +343,6 @@ func (a *projectAPI) editProject(r *http.Request, in ProjectChange) (Project, er
 	view := []Project{a.shown(cat, after)}
 	if before.Password != after.Password {
 		view[0].Warnings = append(view[0].Warnings, keysChanged("the license key of "+after.ID))
-	}
-	if before.Password != "" && after.Password == "" {
 		view[0].Warnings = append(view[0].Warnings, openWarnings(cat, after)...)
 	}
 	if names := after.Validation.Processes; len(names) > 0 && !slices.Equal(names, before.Validation.Processes) {

@@ -200,7 +200,7 @@ func (a *connection) createProjectCommand() *cobra.Command {
 		if err := s.call(http.MethodPost, remote.Path("projects"), &in, &p); err != nil {
 			return err
 		}
-		if rest.Password == nil || *rest.Password == "" {
+		if rest.Password == nil || *rest.Password == "" && !p.PasswordSet { // else the change of the password warns
 			s.notices(p.Warnings)
 		}
 		if rest == (admin.ProjectChange{}) {

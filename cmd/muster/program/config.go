@@ -68,7 +68,8 @@ func (c *serveConfig) flags(f *pflag.FlagSet) {
 		`address for license keys, such as tcp://licenses.example.com:4808 (default: see "muster address")`)
 	input.Names(f, "vendor-key", "license-file")
 	f.StringVar(&c.Passwords, "project-passwords", "false", "give new projects a session password, so that a license "+
-		"key opens only its own project: true, false, or auto, which is true on servers set up with 1.3 or later")
+		"key opens only its own project: true, false, or auto, which is true on servers set up with 1.3 or later; "+
+		"the flag takes its value after a =")
 	f.Lookup("project-passwords").NoOptDefVal = "true"
 	f.StringVar(&c.Binding, "binding", "hardware", "how a new server is bound: hardware, or key for containers and clusters")
 	f.StringVar(&c.Rebind, "rebind", "", `UUID to take after a part of the machine has changed; "muster status" names it`)
