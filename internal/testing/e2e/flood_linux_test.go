@@ -60,7 +60,7 @@ func (f *flood) client() *http.Client {
 	}
 	return &http.Client{Transport: &http.Transport{
 		DialContext: dialer.DialContext,
-		Protocols: protocols, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, DisableCompression: true,
+		Protocols:   protocols, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, DisableCompression: true,
 		HTTP2: &http.HTTP2Config{MaxReceiveBufferPerStream: 16 << 10},
 	}}
 }
