@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"regexp"
 	"strings"
 	"time"
@@ -93,7 +94,21 @@ func unpack(version string) step {
 }
 
 func install(version string) step {
-	return all(unpack(version), asPrinted("INSTALL", "On any other Linux", "tar xzf", "#"))
+	return all(unpack(version), unpackSettings(version), asPrinted("INSTALL", "On any other Linux", "tar xzf", "#"))
+}
+
+// unpackSettings gives an older release the file of its own archive: it refuses newer settings.
+func unpackSettings(version string) step {
+	return func(s *scene) error {
+		if version == today {
+			return nil
+		}
+		text, err := exec.Command("git", "show", version+":deploy/muster.yaml").Output()
+		if err != nil {
+			return err
+		}
+		return sudo("cat >deploy/muster.yaml <<'END'\n" + string(text) + "END\n")(s)
+	}
 }
 
 // replacePrograms is an upgrade without a package, or the way back.
