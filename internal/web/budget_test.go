@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -19,8 +20,9 @@ type budgetBed struct {
 func newBudgetBed() *budgetBed { return &budgetBed{answer: make(chan struct{})} }
 
 // send returns where the request has got to: "served", "waits", or its refusal.
-func (b *budgetBed) send(group, caller string, bodyBytes int) *string {
-	state := new("waits")
+func (b *budgetBed) send(group, caller string, bodyBytes int) *atomic.Value {
+	state := new(atomic.Value)
+	state.Store("waits")
 	inner := b.Track(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		NameCaller(r.Context(), group, caller)
 		_, err := io.Copy(io.Discard, r.Body)
@@ -30,10 +32,10 @@ func (b *budgetBed) send(group, caller string, bodyBytes int) *string {
 			}
 		}
 		if err != nil {
-			*state = err.Error()
+			state.Store(err.Error())
 			return
 		}
-		*state = "served"
+		state.Store("served")
 		<-b.answer
 	}))
 	go b.Track(inner).ServeHTTP(nil, httptest.NewRequest("POST", "/", strings.NewReader(strings.Repeat("x", bodyBytes))))
@@ -49,10 +51,10 @@ func (b *budgetBed) finish(t *testing.T) {
 	}
 }
 
-func wantState(t *testing.T, what string, got *string, want string) {
+func wantState(t *testing.T, what string, state *atomic.Value, want string) {
 	t.Helper()
-	if !strings.Contains(*got, want) {
-		t.Errorf("%s: %q, want %q", what, *got, want)
+	if got := state.Load().(string); !strings.Contains(got, want) {
+		t.Errorf("%s: %q, want %q", what, got, want)
 	}
 }
 
