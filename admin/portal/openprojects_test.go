@@ -11,7 +11,7 @@ import (
 	"muster/license"
 )
 
-// The portal's projects get a password without the setting, and the page of an open one says so. [PRJ-8]
+// The portal gives projects a password even without the setting, and an open project shows a warning. [PRJ-8]
 func TestPortalProtectsNewProjects(t *testing.T) {
 	b := newBed(t)
 	viewer, v := b.as(access.RoleViewer), b.as(access.RoleAdmin)

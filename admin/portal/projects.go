@@ -148,7 +148,7 @@ func createProject(x *pageRequest) error {
 }
 
 // creating sends a request that may create a project, which gets a password unless the form declines [PRJ-8].
-// A leader of a release before 1.3 refuses the choice. It creates an open project, whose page says so.
+// A leader of a release before 1.3 refuses the choice. It creates an open project, which shows a warning.
 func (x *pageRequest) creating(send func(withPassword *bool) error) error {
 	err := send(new(x.R.PostForm.Get("open") != "yes"))
 	if p := pages.ProblemIn(err); p != nil && p.Field == "withPassword" {

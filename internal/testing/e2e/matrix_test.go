@@ -174,7 +174,7 @@ func formerCallers(t *testing.T, root api, field, rank string) map[string]http.H
 	return callers
 }
 
-// plantSecrets sets a mail server and a webhook that nobody listens at, and returns their secrets.
+// plantSecrets sets a mail server and a webhook at unused addresses, and returns their secrets.
 func plantSecrets(t *testing.T, root api, mail, webhook string) []string {
 	must(t, root.call(t.Context(), "PUT", mail, map[string]any{
 		"host": "127.0.0.1", "port": 1, "from": "a@example.org", "to": "b@example.org", "user": "u", "password": "SecretOfMail",

@@ -68,7 +68,7 @@ func TestKeyOpensOneProject(t *testing.T) {
 	}
 }
 
-// Without the setting, projects stay open. The command says so, and its advice closes them without an outage.
+// Without the setting, projects stay open. The command warns, and its advice closes them without an outage.
 func TestOpenProjectIsClosedByTheAdvice(t *testing.T) {
 	c := newCLI(t)
 	if said := c.importNew("1001"); strings.Contains(said, "password") {
