@@ -67,7 +67,8 @@ func TestWaitCountsForItsWholeTime(t *testing.T) { // [STAT-7]
 		}
 		b.Time = b.Time.Add(10 * time.Second)
 	}
-	const want = "2 would have been enough for all; with 1, more were needed for 60 minutes"
+	const want = "about 2 were needed at a time (the need may be higher or lower); " +
+		"with 1, more were needed for about 60 minutes"
 	if got := answerOf[Item](b, "items/L/a").QuotaNeeded.Text; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
@@ -152,8 +153,8 @@ func TestNumbersFromBeforeTheUpgrade(t *testing.T) { // [STAT-5]
 	b.application(ample, 0, "CAD").checkIn(0)
 
 	b.wantNeeded("M/a", 2)
-	if row := b.reportRow("2026-11", "L/a"); row.RefusedText() != NotKnown || row.Known("suggested") {
-		t.Errorf("got %+v, want no number and no suggestion", row)
+	if row := b.reportRow("2026-11", "L/a"); row.RefusedText() != "1" || row.Known("suggested") {
+		t.Errorf("got %+v, want the recorded device and no suggestion", row)
 	}
 	if got := answerOf[Item](b, "items/L/a").QuotaNeeded; !got.Incomplete || !strings.Contains(got.Method, "upgrade") {
 		t.Errorf("got %+v, want the upgrade as the reason", got)

@@ -2,6 +2,8 @@ package admin
 
 import (
 	"net/http"
+	"net/url"
+	"strings"
 
 	"muster/admin/access"
 	"muster/admin/usage"
@@ -20,7 +22,7 @@ func (a *deviceUseAPI) routes() []route {
 			Costly:  true,
 			Summary: "List the uses, seat time, waiting time and refusals of each device in a period"},
 		{Method: "GET", Path: "/api/v1/devices/{uuid}/use", Needs: access.ScopeRead,
-			Handler: rest.Plain(a.showOne, UseByDevice{}), Query: rest.Query{rest.Format},
+			Handler: rest.Plain(a.showOne, UseByDevice{}), Query: ownUseQuery,
 			Summary: "Show a device's use by month and by day; the total is that of the months"},
 		{Method: "GET", Path: "/api/v1/server/device-use", Needs: access.ScopeRead, Handler: rest.Gives(a.showSetting),
 			Summary: "Show whether use is counted by device"},
@@ -36,6 +38,24 @@ var deviceUseQuery = rest.Query{
 	projectParam, itemParam,
 	rest.Param("sort", "The highest first: uses (the default), held, waited, refusals or disputed."),
 	listLimit, rest.Format,
+}
+
+var ownUseQuery = rest.Query{
+	rest.Param("rows", "The periods to list: months or days. By default, a spreadsheet has months, so that its columns "+
+		"can be summed; other formats have both."),
+	rest.Format,
+}
+
+// periodsOf reads the parameter rows.
+func periodsOf(q url.Values) (months, days bool, err error) {
+	switch rows := q.Get("rows"); rows {
+	case "":
+		return true, !strings.HasPrefix(q.Get("format"), "spreadsheet"), nil
+	case "months", "days":
+		return rows == "months", rows == "days", nil
+	default:
+		return false, false, web.BadParameter("rows", rows, "months or days")
+	}
 }
 
 func (a *deviceUseAPI) showAll(w http.ResponseWriter, r *http.Request) error {
@@ -66,10 +86,14 @@ func (a *deviceUseAPI) showOne(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
+	months, days, err := periodsOf(r.URL.Query())
+	if err != nil {
+		return err
+	}
 	var answer *UseByDevice
 	var unknown error
 	err = a.read(r.Context(), cat, func(rd *usage.Reader) {
-		answer = rd.UseOfDevice(uuid)
+		answer = rd.UseOfDevice(uuid, months, days)
 		rd.Do(func(c *engine.Core) { _, unknown = c.Device(uuid) })
 	})
 	if err != nil {

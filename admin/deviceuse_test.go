@@ -2,12 +2,17 @@ package admin
 
 import (
 	"encoding/json"
+	"io"
 	"net/http"
+	"regexp"
+	"runtime"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"muster/engine"
+	"muster/internal/testing/proof"
 	"muster/protocol"
 )
 
@@ -201,15 +206,19 @@ func TestUseBeyondTheLimits(t *testing.T) { // [STAT-6]
 	if got := answerOf[UseByDevice](b, "device-use").Total.Refusals; got != 50 {
 		t.Errorf("got %d refusals, want 50", got)
 	}
-	b.scanner(project, 4).use(5) // one device too many
+	b.scanner(project, 4).use(5)
 	b.Time = b.Time.Add(time.Minute)
 	all[0].use(7)
-	b.tableHas("device-use?period=2026-11", "others,,S/a,,22,not known")
+	b.tableHas("device-use?period=2026-11", "others,,S/a,,15,not known")
 	all[0].rejectUse(UseToReject{From: b.Time})
 	all[1].rejectUse(UseToReject{From: b.Time.AddDate(0, 0, -1)})
 	all[3].rejectUse(UseToReject{From: b.Time.AddDate(0, 0, -1)})
-	if use := b.wantUse("2026-11", 20, 5); !strings.Contains(use.Incomplete, "more than 4 devices") {
-		t.Errorf("the reason is %q", use.Incomplete)
+	b.wantUse("2026-11", 20, 5)
+
+	b.Time = b.Time.AddDate(0, 1, 0)
+	b.scanner(project, 5).use(9)
+	if use := b.wantUse("2026-12", 9, 0); use.Incomplete != "" {
+		t.Errorf("the next month is incomplete: %s", use.Incomplete)
 	}
 }
 
@@ -252,4 +261,85 @@ func TestUseByDeviceSwitchedOff(t *testing.T) { // [STAT-6]
 	b.wantUse("2026-11", 4, 3)
 	a.rejectUse(UseToReject{From: b.Time.Add(-time.Hour), To: b.Time})
 	b.wantUse("2026-11", 4, 0)
+}
+
+func TestSeatTimeCountsEachInstance(t *testing.T) { // [STAT-6]
+	b, terms := newBed(t), floatingSeats(40)
+	terms["ChargeWay"], terms["Deployment"] = "concurrent-instance", "server"
+	a := b.application(b.purchase("L", "", terms), 1, "CAD")
+	a.asks.Deployment = []byte("server")
+	want := uint64(0)
+	for _, instances := range []uint32{32, 32, 4, 16, 0, 2} {
+		if a.asks.Instances = instances; instances == 0 {
+			a.send(protocol.KindRelease, nil)
+		} else {
+			a.checkIn(0)
+		}
+		b.Time, want = b.Time.Add(100*time.Second), want+100*uint64(instances)
+		for _, period := range []string{"2026-11", "2026-11-23"} {
+			if got := answerOf[UseByDevice](b, "device-use?period="+period).Devices[0]; got.HeldSeconds != want || got.Note != "" {
+				t.Errorf("%s, after %d instances: got %+v, want %d seconds", period, instances, got, want)
+			}
+		}
+	}
+}
+
+func TestSpreadsheetOfADeviceCanBeSummed(t *testing.T) { // [STAT-5]
+	b := newBed(t)
+	a := b.scanner(b.purchase("S", "", nil), 1)
+	a.use(5)
+	for query, want := range map[string]string{
+		"format=spreadsheet": "2026-11", "format=spreadsheet&rows=days": "2026-11-23", "format=csv": "2026-11 2026-11-23",
+	} {
+		file, _ := io.ReadAll(b.send(request(localToken, "GET", "/api/v1/devices/"+uuidText(a.uuid)+"/use?"+query, noBody)).Body)
+		periods := regexp.MustCompile(`2026-11(-23)?`).FindAllString(strings.ReplaceAll(string(file), "\x00", ""), -1)
+		if got := strings.Join(periods, " "); got != want {
+			t.Errorf("%s: got the periods %q, want %q", query, got, want)
+		}
+	}
+}
+
+func TestAlertComesBeforeUseByDeviceIsLost(t *testing.T) { // [SOLD-5]
+	for product, devices := range map[string]int{"DBR": 8, "unknown": 4} {
+		b := newBed(t, func(c *engine.Config) { c.UseRowsMax, c.RefusedMax = 10, 5 })
+		project := b.purchase("S", "", nil)
+		for n := range devices {
+			if a := b.application(project, n, product); a.checkIn(0) {
+				a.use(1)
+			}
+		}
+		limits := answerOf[Server](b, "server").Limits
+		at := slices.IndexFunc(limits, func(l Limit) bool { return l.Name == "device_use" })
+		if !strings.Contains(limits[at].Warning, "others") || answerOf[UseByDevice](b, "device-use").Incomplete != "" {
+			t.Errorf("%d devices ask for %s: got %+v, want a warning before any loss", devices, product, limits[at])
+		}
+	}
+}
+
+func TestUseByDeviceAfterAYearOfContainers(t *testing.T) { // [STAT-6]
+	proof.Long(t)
+	const perDay, bytesMax = 200, 100e6
+	heap := func() float64 {
+		var m runtime.MemStats
+		runtime.GC()
+		runtime.ReadMemStats(&m)
+		return float64(m.HeapAlloc)
+	}
+	before, b := heap(), newBed(t, func(c *engine.Config) { c.DevicesMax = 20_000_000 })
+	project := b.purchase("L", "", floatingSeats(10))
+	for n := range 365 * perDay {
+		a := b.application(project, n, "CAD")
+		a.uuid[3] = byte(n >> 16)
+		a.checkIn(0)
+		a.use(1)
+		b.Time = b.Time.Add(100 * time.Second)
+		a.send(protocol.KindRelease, nil)
+		b.Time = b.Time.Add(24*time.Hour/perDay - 100*time.Second)
+	}
+	bytes := heap() - before
+	t.Logf("the server takes %.0f MB", bytes/1e6)
+	use := answerOf[UseByDevice](b, "device-use?period=2027-10&limit=1")
+	if use.More+1 != 31*perDay || use.Total.HeldSeconds != 31*perDay*100 || use.Incomplete != "" || bytes > bytesMax {
+		t.Errorf("got %+v in %.0f bytes, want all %d devices of October", use, bytes, 31*perDay)
+	}
 }

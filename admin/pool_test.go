@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -103,5 +104,78 @@ func TestNumbersAfterAWrongClock(t *testing.T) { // [STAT-5]
 	b.wantNeeded("L/a", 1)
 	if got := answerOf[UseByDevice](b, "device-use").Total.HeldSeconds; got != 60 {
 		t.Errorf("the seat was held for %d seconds, want 60", got)
+	}
+}
+
+// class starts some devices together. They wait for a seat, and work for a time.
+func class(first, devices, seconds int) (runs []run) {
+	for n := range devices {
+		runs = append(runs, run{device: first + n, start: 8*3600 + n, length: seconds, patience: 3600})
+	}
+	return runs
+}
+
+func (b *bed) secondProject(name, item string) string {
+	var p Project
+	b.call(localToken, "POST", "/api/v1/projects", jsonBody(`{"name": %q}`, name), created, &p)
+	b.editProject(p.ID, `{"items": ["`+item+`"]}`)
+	return p.ID
+}
+
+func TestWaitForTwoItemsCountsOnce(t *testing.T) { // [STAT-5]
+	b := newBed(t)
+	project := b.purchase("L", "", floatingSeats(5))
+	b.purchase("M", project, floatingSeats(5))
+	b.play(project, append(class(0, 14, 600), run{device: 20, start: 8*3600 + 20, patience: 30}))
+	var all Waits
+	for _, row := range answerOf[Report](b, "report?period=2026-11").Items {
+		if q := row.Queue; q != nil {
+			all = Waits{Waits: all.Waits + q.Waits, GivenUp: all.GivenUp + q.GivenUp, Seconds: all.Seconds + q.Seconds}
+		}
+		if got, want := row.NeededText(), "at least 15 were needed at a time, on 2 items together"; got != "" && got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+	if want := (Waits{Waits: 5, GivenUp: 1, Seconds: answerOf[UseByDevice](b, "device-use").Total.WaitedSeconds}); all != want {
+		t.Errorf("the items add up to %+v, want %+v", all, want)
+	}
+}
+
+func TestAdviceNamesAnItemThatTheRefusedCanUse(t *testing.T) { // [STAT-7]
+	b := newBed(t)
+	physics := b.purchase("L", "", floatingSeats(10))
+	chemistry := b.secondProject("Chemistry", "L/a")
+	b.purchase("M", physics, floatingSeats(5))
+	b.editProject(physics, `{"items": ["L/a", "M/a"]}`)
+	b.work(physics, 0, 12)
+	b.work(chemistry, 20, 6)
+	shared, own := b.reportRow("2026-11", "L/a"), b.reportRow("2026-11", "M/a")
+	if !strings.Contains(shared.Advice, "6 devices found no room") || own.Advice != "nothing to do" {
+		t.Errorf("got %q for the shared item, and %q for that of one project", shared.Advice, own.Advice)
+	}
+}
+
+func TestShareOfAProjectIsItsSeatTime(t *testing.T) { // [STAT-6]
+	b := newBed(t)
+	office := b.purchase("L", "", floatingSeats(12))
+	teaching := b.secondProject("Teaching", "L/a")
+	pupils := class(10, 12, 600)
+	for n := range pupils {
+		pupils[n].start += 11 * 3600
+	}
+	b.play(office, class(0, 3, 10*3600))
+	b.play(teaching, pupils)
+	shares := func() (text string) {
+		for _, p := range answerOf[Report](b, "report?period=2026-11&byProject=true").Items[0].Projects {
+			text += fmt.Sprintf("%s: %d s, %s. ", p.Name, p.HeldSeconds, p.ShareText())
+		}
+		return text
+	}
+	if got, want := shares(), "L: 108000 s, 94 %. Teaching: 7200 s, 6 %. "; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+	b.call(localToken, "PUT", "/api/v1/server/device-use", jsonBody(`{"enabled": false}`), ok, nil)
+	if got, want := shares(), "Teaching: 0 s, not known. L: 0 s, not known. "; got != want {
+		t.Errorf("without the use by device: got %q, want %q", got, want)
 	}
 }

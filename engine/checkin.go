@@ -276,6 +276,9 @@ func (c *Core) takeSeat(d *Decision, p *catalog.Project, m match, proven bool) (
 		if lent != (loan{}) { // its grant may still be in use
 			st.detail = max(st.detail, held.detail)
 		}
+		if int64(st.detail) != c.instancesOf(uuid, st.item) {
+			c.takeBackHeld(uuid, m.item)
+		}
 		c.shareInstances(&seats, at, &st)
 	}
 	until := cmp.Or(m.loan.until(), c.activeUntil(m.item, uuid))

@@ -1,9 +1,11 @@
 package engine
 
 import (
+	"cmp"
 	"sync/atomic"
 
 	"muster/engine/catalog"
+	"muster/license"
 )
 
 // Since when demand, refusals and use by device are counted [STAT-5]. Older releases count none of them, so a cluster
@@ -12,16 +14,25 @@ import (
 // CountingSince is the first level at which every node counts them.
 const CountingSince = catalog.Level8
 
-var countingKey = counterKey{span: spanHistory, bucket: 3}
+var (
+	countingKey   = counterKey{span: spanHistory, bucket: 3}
+	useUpgradeKey = counterKey{span: spanHistory, bucket: 4}
+)
 
 // Values of countingKey. Times are unix seconds.
 const (
 	countingFrom    = iota // of demand and refusals; 0: not yet, 1: always
 	useFrom                // the same for use by device
-	usePausedAt            // when the server got too many devices, 0: it has not
+	usePausedAt            // when release 1.2 stopped counting, since it had seen too many devices; 0: never
 	useOff                 // 1: the operator has switched it off
 	useDayHorizon          // the end of the newest day that has lost a page
 	useMonthHorizon        // the same for months
+)
+
+// Values of useUpgradeKey, in unix seconds.
+const (
+	useResumedAt  = iota // after usePausedAt
+	instancesFrom        // until then, release 1.2 has booked seat time without instances; 0: not looked up yet
 )
 
 func horizonOf(p UsePeriod) uint8 {
@@ -41,10 +52,10 @@ type counting struct {
 func (c *Core) beginCounting() {
 	n := &c.counting
 	n.active, n.unused = c.Agreed() >= CountingSince, c.detailTable.Rows() == 0
-	n.byDevice = n.active && c.Clients() <= c.uses.limits[servedGroup] && c.CountsUseByDevice()
+	n.byDevice = n.active && c.CountsUseByDevice()
 }
 
-// markCounting notes when the counting begins or pauses, in a batch that has effects anyway.
+// markCounting notes when the counting begins or resumes, in a batch that has effects anyway.
 func (c *Core) markCounting() {
 	n, x := &c.counting, &c.counters
 	if !n.active || c.detailTable.Rows() == 0 {
@@ -58,13 +69,36 @@ func (c *Core) markCounting() {
 		x.setMark(countingKey, countingFrom, from)
 		n.began.Store(true)
 	}
-	switch running := marks[useFrom] != 0 && marks[usePausedAt] == 0; {
-	case n.byDevice && !running:
+	if n.byDevice && marks[useFrom] == 0 {
 		x.setMark(countingKey, useFrom, from)
-		x.setMark(countingKey, usePausedAt, 0)
-	case !n.byDevice && running:
-		x.setMark(countingKey, usePausedAt, c.second)
 	}
+	upgrade := x.valuesOf(useUpgradeKey)
+	if marks[usePausedAt] > upgrade[useResumedAt] {
+		x.setMark(useUpgradeKey, useResumedAt, c.second)
+	}
+	switch {
+	case upgrade[instancesFrom] != 0:
+	case n.unused:
+		x.setMark(useUpgradeKey, instancesFrom, 1)
+	default:
+		x.setMark(useUpgradeKey, instancesFrom, max(1, c.lastInstancesBooked()))
+	}
+}
+
+// lastInstancesBooked is the unix second until which seat time of items with instances is booked.
+func (c *Core) lastInstancesBooked() (until uint32) {
+	for n := range c.useTable.Rows() {
+		r := c.useRow(n)
+		if item := c.catalog.ItemAt(uint32(r.item)); item != nil && item.ChargeWay == license.ConcurrentInstance {
+			until = max(until, r.heldUntil)
+		}
+	}
+	return until
+}
+
+// InstancesFrom is the unix second from which seat time counts for each instance.
+func (c *Core) InstancesFrom() int64 {
+	return cmp.Or(int64(c.counters.value(useUpgradeKey, instancesFrom)), c.now+1)
 }
 
 // countedFrom reads countingFrom or useFrom. Before the counting has begun, that is the next second.
@@ -98,9 +132,9 @@ func (c *Core) CountUseByDevice(on bool) error {
 			"a node of the cluster runs an older release, which does not count use by device: upgrade all nodes first")
 	case on == c.CountsUseByDevice():
 	case on:
-		c.counters.setMark(countingKey, useOff, 0)
+		c.switchUse(0)
 	default:
-		c.counters.setMark(countingKey, useOff, 1)
+		c.switchUse(1)
 		if c.useTable.Rows() > 0 {
 			c.write(&useDeletedEffect{})
 		}
@@ -112,6 +146,13 @@ func (c *Core) CountUseByDevice(on bool) error {
 	return nil
 }
 
+// switchUse sets useOff, and forgets since when use was counted.
+func (c *Core) switchUse(off uint32) {
+	c.counters.setMark(countingKey, useOff, off)
+	c.counters.setMark(countingKey, useFrom, 0)
+	c.counters.setMark(countingKey, usePausedAt, 0)
+}
+
 // UseGap is a reason why a period lacks the use of some devices.
 type UseGap uint8
 
@@ -120,7 +161,7 @@ const (
 	NoUseGap       UseGap = iota
 	UseSwitchedOff        // by the operator
 	UseNotUpgraded        // a node of the cluster runs an older release
-	UseTooManyDevices
+	UsePaused             // see [Core.UsePause]
 	UseExpired
 	UseBeganLater // see [Core.UseCountedFrom]
 	UsePeriodFull
@@ -133,25 +174,38 @@ func (g UseGap) HasAllServed() bool { return g == NoUseGap || g == UseTooManyRef
 // UseCountedFrom is the unix second since which use by device is counted; 0: always.
 func (c *Core) UseCountedFrom() int64 { return c.countedFrom(useFrom) }
 
-// countedByDevice says whether a report that arrived at a unix second was counted for its device.
-func (c *Core) countedByDevice(second int64) bool {
-	paused := int64(c.counters.value(countingKey, usePausedAt))
-	return second >= c.UseCountedFrom() && (paused == 0 || second <= paused)
+// UsePause is the time in which release 1.2 counted no use by device, in unix seconds. Without a pause, both are 0.
+func (c *Core) UsePause() (from, to int64) {
+	from, to = int64(c.counters.value(countingKey, usePausedAt)), int64(c.counters.value(useUpgradeKey, useResumedAt))
+	switch {
+	case from == 0:
+		return 0, 0
+	case to < from:
+		return from, c.now + 1
+	}
+	return from, to
 }
 
-// UseRowsMax is the limit of devices, and of the served devices' rows in a period.
+// countedByDevice says whether a report that arrived at a unix second was counted for its device.
+func (c *Core) countedByDevice(second int64) bool {
+	paused, resumed := c.UsePause()
+	return second >= c.UseCountedFrom() && (second <= paused || second >= resumed)
+}
+
+// UseRowsMax is the limit of the served devices' rows in a period.
 func (c *Core) UseRowsMax() uint32 { return c.uses.limits[servedGroup] }
 
 // UseGapIn says whether a period has the use of all devices.
 func (c *Core) UseGapIn(p UsePeriod) UseGap {
 	marks := c.counters.valuesOf(countingKey)
+	paused, resumed := c.UsePause()
 	switch {
 	case marks[useOff] != 0:
 		return UseSwitchedOff
 	case c.Agreed() < CountingSince:
 		return UseNotUpgraded
-	case c.Clients() > c.UseRowsMax() && int64(marks[usePausedAt]) < (p+1).Start()+LateSeconds:
-		return UseTooManyDevices
+	case p.Start() < resumed && paused < (p+1).Start()+LateSeconds:
+		return UsePaused
 	case p.expired(c.day()) || p.Start() < int64(marks[horizonOf(p)]):
 		return UseExpired
 	case p.Start() < c.UseCountedFrom():

@@ -18,6 +18,9 @@ func useKeyOf(uuid *[16]byte, project, item uint32) useKey {
 
 // newUseRow gives a key a row in a period. It returns noRow if the period is full or expired.
 func (c *Core) newUseRow(p *periodRows, k *useKey) uint32 {
+	if p.groups[servedGroup].rows >= c.uses.limits[servedGroup] { // spares large servers the search for the client
+		return noRow
+	}
 	e := useRowEffect{key: *k, owner: usePageOwner{p.period, servedGroup}}
 	if _, served := c.client(&k.uuid); !served {
 		e.owner.group = refusedGroup
@@ -120,7 +123,14 @@ const heldAheadDays = 31
 // bookHeld follows a change of a client's floating or server seat. A seat expires without an effect, so its time is
 // booked in advance, and taken back if it ends early. Readers leave out the part that is still to come.
 func (c *Core) bookHeld(uuid *[16]byte, item *catalog.Item) {
-	if !c.counting.byDevice || item == nil || !item.ChargeWay.BySlot() && item.ChargeWay != license.Server {
+	c.bookHeldBefore(uuid, item, DayPeriod(c.day()+heldAheadDays+1).Start())
+}
+
+// takeBackHeld takes back the time that is booked in advance. It comes before a change of the seat's instances.
+func (c *Core) takeBackHeld(uuid *[16]byte, item *catalog.Item) { c.bookHeldBefore(uuid, item, c.now) }
+
+func (c *Core) bookHeldBefore(uuid *[16]byte, item *catalog.Item, latest int64) {
+	if !c.counting.byDevice || item == nil || !item.ChargeWay.Leased() {
 		return
 	}
 	seats := c.clientSeats(uuid)
@@ -130,10 +140,10 @@ func (c *Core) bookHeld(uuid *[16]byte, item *catalog.Item) {
 		}
 		k, end := useKeyOf(uuid, uint32(st.project), st.item), c.now
 		if st.held(c.second) {
-			end = min(int64(st.activeUntil), DayPeriod(c.day()+heldAheadDays+1).Start())
+			end = min(int64(st.activeUntil), latest)
 		}
 		for _, p := range c.uses.dayAndMonth(c.day()) {
-			for c.bookHeldIn(p, &k, end) {
+			for c.bookHeldIn(p, &k, end, int64(st.weight())) {
 				p = c.uses.of(p.period + 1)
 			}
 		}
@@ -141,8 +151,8 @@ func (c *Core) bookHeld(uuid *[16]byte, item *catalog.Item) {
 	})
 }
 
-// bookHeldIn books a seat until a unix second in one period. It reports whether the next period may change too.
-func (c *Core) bookHeldIn(p *periodRows, k *useKey, end int64) (more bool) {
+// bookHeldIn books instances until a unix second in one period. It reports whether the next period may change too.
+func (c *Core) bookHeldIn(p *periodRows, k *useKey, end, instances int64) (more bool) {
 	from, next := max(c.now, p.period.Start()), (p.period + 1).Start()
 	until := min(max(end, from), next)
 	row := c.uses.find(p, k, c.uses.hash(k))
@@ -155,7 +165,7 @@ func (c *Core) bookHeldIn(p *periodRows, k *useKey, end int64) (more bool) {
 	r := c.useRow(row)
 	booked := max(from, int64(r.heldUntil))
 	if until != booked {
-		e := heldEffect{row, plus(r.held, until-booked), uint32(until)}
+		e := heldEffect{row, plus(r.held, (until-booked)*instances), uint32(until)}
 		c.body = e.append(c.body)
 		e.apply(c)
 	}
@@ -180,6 +190,7 @@ type DeviceUse struct {
 	Disputed                   uint64 // above the ceiling, and undecided
 	HeldSeconds, WaitedSeconds uint64
 	Refusals                   uint64
+	Instances                  uint64 // of the device's latest seat; HeldSeconds counts each
 }
 
 // useScanPages is how many pages a step reads: some tens of microseconds.
@@ -195,7 +206,7 @@ func (c *Core) DeviceUses(period UsePeriod, only *[16]byte, from int) (list []De
 	for _, page := range p.pages[from:next] {
 		for n := range c.uses.rowsIn(page) {
 			if r := c.useRow(page*table.RowsPerPage + n); only == nil || r.uuid == *only {
-				list = append(list, r.view(passed))
+				list = append(list, r.view(passed, c.instancesOf(&r.uuid, uint32(r.item))))
 			}
 		}
 	}
@@ -219,13 +230,27 @@ func (c *Core) CurrentWaits(period UsePeriod, only *[16]byte) (list []DeviceUse)
 	return list
 }
 
-// heldAt leaves out the time that is booked beyond a unix second.
-func (r *useRow) heldAt(second int64) uint32 { return plus(r.held, min(0, second-int64(r.heldUntil))) }
+// instancesOf is the weight of a client's latest seat on an item.
+func (c *Core) instancesOf(uuid *[16]byte, ordinal uint32) int64 {
+	if item := c.catalog.ItemAt(ordinal); item == nil || item.ChargeWay != license.ConcurrentInstance {
+		return 1
+	}
+	seats := c.clientSeats(uuid)
+	if _, st := seats.onItem(ordinal); st != nil {
+		return int64(st.weight())
+	}
+	return 1
+}
 
-func (r *useRow) view(second int64) DeviceUse {
+// heldAt leaves out the time that is booked beyond a unix second.
+func (r *useRow) heldAt(second, instances int64) uint32 {
+	return plus(r.held, min(0, second-int64(r.heldUntil))*instances)
+}
+
+func (r *useRow) view(second, instances int64) DeviceUse {
 	return DeviceUse{
 		UUID: r.uuid, Scope: Scope{uint32(r.project), uint32(r.item)},
 		Uses: r.reported + uint64(r.booked), Disputed: r.disputed, Refusals: uint64(r.refusals),
-		HeldSeconds: uint64(r.heldAt(second)), WaitedSeconds: uint64(r.waited),
+		HeldSeconds: uint64(r.heldAt(second, instances)), WaitedSeconds: uint64(r.waited), Instances: uint64(instances),
 	}
 }

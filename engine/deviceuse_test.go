@@ -135,3 +135,36 @@ func TestSeatTimeAndWaitingTimeAreCountedByDevice(t *testing.T) { // [STAT-6]
 	equal(t, "the holder's scans", holder.useToday(2), DeviceUse{})
 	equal(t, "the waiter", waiter.useToday(1), DeviceUse{WaitedSeconds: 3})
 }
+
+// Release 1.2 stopped counting when it had seen too many devices.
+func TestUseByDeviceResumesAfterAPause(t *testing.T) { // [STAT-6]
+	b := newBed(t)
+	d := b.device(b.imported("1", []string{"ChargeWay", "scan", "Quota", "1000"}))
+	d.mustCheckIn()
+	before := MonthPeriod(b.core.day())
+	b.tick(100 * 24 * time.Hour)
+	paused := MonthPeriod(b.core.day())
+	b.batch(func() {
+		b.core.counters.setMark(countingKey, usePausedAt, b.core.second)
+		b.core.counting.active = false // as that release would end its batch
+	})
+	b.tick(100 * 24 * time.Hour)
+	d.mustCheckIn()
+	d.report(7)
+	b.recover()
+	equal(t, "the use after the upgrade", d.useToday(1), DeviceUse{Uses: 7})
+	equal(t, "a month before the pause", b.core.UseGapIn(before), NoUseGap)
+	equal(t, "a month of the pause", b.core.UseGapIn(paused+1), UsePaused)
+	equal(t, "a month after it", b.core.UseGapIn(MonthPeriod(b.core.day())+1), NoUseGap)
+}
+
+func TestSeatTimeWithoutInstancesIsMarked(t *testing.T) { // [STAT-5]
+	b := newBed(t)
+	d := b.device(b.imported("1", []string{"ChargeWay", "concurrent-instance", "Deployment", "server", "Quota", "9"}))
+	in := want("DBR")
+	in.Deployment = []byte("server")
+	until := d.grantOf(d.checkIn(in)).ActiveUntil
+	equal(t, "a new server", b.core.InstancesFrom(), 1)
+	b.batch(func() { b.core.counters.setMark(useUpgradeKey, instancesFrom, 0) }) // as release 1.2 left it
+	equal(t, "an upgraded server", b.core.InstancesFrom(), until)
+}

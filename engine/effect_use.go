@@ -193,7 +193,7 @@ func (e *useSetBackEffect) apply(c *Core) {
 	for n := range c.useTable.Rows() {
 		if c.useRow(n).heldUntil > e.to {
 			r, start := c.editUse(n), c.uses.owner(n/table.RowsPerPage).period.Start()
-			r.held, r.heldUntil = r.heldAt(max(int64(e.from), start)), 0
+			r.held, r.heldUntil = r.heldAt(max(int64(e.from), start), 1), 0
 		}
 	}
 	for n := uint32(0); n < c.refusalTable.Rows(); n += rowsPerRefusal {

@@ -50,6 +50,8 @@ func (c *counters) setMarksBack() {
 	for _, mark := range [...]uint8{countingFrom, useFrom, usePausedAt, useDayHorizon, useMonthHorizon} {
 		c.lowerMark(countingKey, mark, c.second)
 	}
+	c.lowerMark(useUpgradeKey, useResumedAt, c.second)
+	c.lowerMark(useUpgradeKey, instancesFrom, c.second)
 }
 
 // History says which statistics and records are complete. Totals always are.

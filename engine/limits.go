@@ -29,7 +29,6 @@ const (
 	// DetailPagesMax is the default of [Config.RecordsMax], 256 MiB.
 	DetailPagesMax = 1 << 16
 	// UseRowsMax bounds the rows of served devices in a day or month; a device has one for each item and project.
-	// A server with more devices than that counts no use by device, which keeps its reports fast.
 	UseRowsMax = 50_000
 	// RefusedMax bounds the latest refusals, the devices that found no room, and the rows of devices in a day or month
 	// that were never served.
@@ -73,7 +72,7 @@ func (c *Core) Limits() []Limit {
 		{"counters", uint64(c.counters.rowsInUse()), uint64(c.counters.limit)},
 		{"slots", uint64(slots), slotRowsCircle * places},
 		{"records", uint64(c.records.pagesInUse()), uint64(c.records.limit)},
-		{"device_use", uint64(c.uses.rowsOf(MonthPeriod(c.day()), servedGroup)), uint64(c.UseRowsMax())},
+		c.uses.limit(),
 		{"items", uint64(c.objects.NextID(catalog.ObjectItem) - 1), catalog.ItemsMax},
 		{"projects", uint64(c.objects.NextID(catalog.ObjectProject) - 1), catalog.ProjectsMax},
 		{"modules", uint64(len(c.catalog.Modules) - 1), catalog.ModulesMax},

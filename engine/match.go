@@ -76,7 +76,7 @@ func (c *Core) find(p *catalog.Project, d *Decision, seats *clientSeats, stream 
 			if why.queues(item) {
 				c.full = append(c.full, item)
 			}
-			overQuota = overQuota || why.lacksRoom() && !why.byShare()
+			overQuota = overQuota || LacksRoom(why.code) && !ByShare(why.cause)
 			best.consider(c.candidate(d, item, own, room))
 			at = catalog.StageQuota
 		}

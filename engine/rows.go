@@ -214,7 +214,7 @@ type useRow struct {
 	reported  uint64 // uses that happened in the period, without the rejected ones
 	arrived   uint64 // the same for uses whose reports arrived in the period
 	disputed  uint64 // undecided uses
-	held      uint32 // seconds, up to heldUntil
+	held      uint32 // seconds of each instance, added up until heldUntil
 	heldUntil uint32 // unix seconds; it may lie ahead
 	waited    uint32 // seconds
 	refusals  uint32

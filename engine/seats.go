@@ -3,7 +3,6 @@ package engine
 import (
 	"muster/engine/catalog"
 	"muster/internal/calendar"
-	"muster/license"
 	"muster/protocol"
 )
 
@@ -235,7 +234,7 @@ func (c *Core) activeUntil(item *catalog.Item, uuid *[16]byte) uint32 {
 	if c.strict(item) {
 		until = min(until, strictEnd(c.now, uuid))
 	}
-	if most := c.config.LeaseMaxSeconds; most > 0 && (item.ChargeWay.BySlot() || item.ChargeWay == license.Server) {
+	if most := c.config.LeaseMaxSeconds; most > 0 && item.ChargeWay.Leased() {
 		until = min(until, c.now+most)
 	}
 	return uint32(until)

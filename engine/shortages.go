@@ -44,15 +44,13 @@ func PatienceSeconds(item *catalog.Item) int64 {
 	return min(item.Span, DemandDays*oneDay)
 }
 
-// lacksRoom says whether a larger quota or share would have avoided a refusal.
-func (why shortage) lacksRoom() bool {
-	return why.code == protocol.LimitExceeded || why.code == protocol.MoreThanQuota
+// LacksRoom says whether a larger quota or share would have avoided a refusal.
+func LacksRoom(code Code) bool {
+	return code == protocol.LimitExceeded || code == protocol.MoreThanQuota
 }
 
-// byShare says whether the operator's own cap or reserve refused a device. That is no reason to buy more.
-func (why shortage) byShare() bool {
-	return why.cause == protocol.CauseCap || why.cause == protocol.CauseReserve
-}
+// ByShare says whether the operator's own cap or reserve refused a device. That is no reason to buy more.
+func ByShare(cause Cause) bool { return cause == protocol.CauseCap || cause == protocol.CauseReserve }
 
 func (s *state) shortageRow(n uint32) *shortageRow { return (*shortageRow)(s.shortageTable.At(n)) }
 
@@ -76,7 +74,7 @@ func (c *Core) countWanted(r *shortageRow, sign int32) {
 
 // noteShortage counts a check-in that has found no room. A waiter's seats count through its queue.
 func (c *Core) noteShortage(d *Decision, p *catalog.Project, m match) {
-	if !c.counting.active || !m.lacksRoom() {
+	if !c.counting.active || !LacksRoom(m.code) {
 		return
 	}
 	c.endShortages(d.Request.UUID, p, m.item)

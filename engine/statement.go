@@ -192,7 +192,7 @@ func (q *StatementQuery) readItem(c *Core, item *catalog.Item) *statedItem {
 
 func (i *statedItem) hasPeak(k counterKey) bool {
 	way := i.of.ChargeWay
-	return k.span == spanTotal && k.module == 0 && (way.Period() > 0 || way == license.Server || way.BySlot())
+	return k.span == spanTotal && k.module == 0 && (way.Period() > 0 || way.Leased())
 }
 
 func (i *statedItem) addDated(m Measure, total uint64) {

@@ -227,3 +227,15 @@ func (x *useIndex) rowsOf(period UsePeriod, group useGroup) uint32 {
 	}
 	return 0
 }
+
+// limit is the fuller group of this month's rows.
+func (x *useIndex) limit() Limit {
+	of := func(g useGroup) Limit {
+		return Limit{"device_use", uint64(x.rowsOf(MonthPeriod(x.day()), g)), uint64(x.limits[g])}
+	}
+	served, refused := of(servedGroup), of(refusedGroup)
+	if refused.Used*served.Max > served.Used*refused.Max {
+		return refused
+	}
+	return served
+}

@@ -12,7 +12,7 @@ import (
 // Values of a row of spanQueue, of an item.
 const (
 	queueLength  = iota
-	queueJoined  // waiters since the beginning
+	queueJoined  // waits since the beginning; each counts in one queue
 	queueGaveUp  // of these, those that left without a seat
 	queueSeconds // total waiting time of the waiters that have left
 )
@@ -68,21 +68,28 @@ func (c *Core) noteUseOf(w *waiter, d *Decision, p *catalog.Project) {
 	}
 }
 
-// joinQueue adds a waiter to an item's queue, and counts it.
+// joinQueue adds a waiter to an item's queue, and counts it. Its wait counts in its first queue alone, so that the
+// waits of all items add up.
 func (c *Core) joinQueue(w *waiter, item uint32) {
 	if !c.queues.join(w, item) {
 		return
 	}
 	c.count(queueKey(item), queueLength, 1)
-	c.count(queueKey(item), queueJoined, 1)
-	c.countCell(c.counters.series(0, item, 0, Waits, Day, c.day()), 1)
 	c.raiseCell(c.counters.series(0, item, 0, QueuePeak, Day, c.day()), c.QueueLength(item))
+	if len(w.queues) == 1 {
+		c.count(queueKey(item), queueJoined, 1)
+		c.countCell(c.counters.series(0, item, 0, Waits, Day, c.day()), 1)
+	}
 }
 
-// leaveQueue takes a waiter out of one queue, and counts its time.
+// leaveQueue takes a waiter out of one queue. With its last one, its time counts.
 func (c *Core) leaveQueue(w *waiter, q *queue) {
 	c.queues.leave(w, q)
-	c.countLeft(q.item, 1, w.waited(c.now))
+	seconds := uint64(0)
+	if len(w.queues) == 0 {
+		seconds = w.waited(c.now)
+	}
+	c.countLeft(q.item, 1, seconds)
 }
 
 // dequeue ends the wait of a client that has got a seat. One that renews fewer instances than it waits for stays.
@@ -95,7 +102,7 @@ func (c *Core) dequeue(d *Decision, m match) {
 		c.takeOffer(w, d.Project, m.item)
 		c.countWaited(w, m.item.Ordinal, c.now)
 		for len(w.queues) > 0 {
-			c.leaveQueue(w, w.queues[0])
+			c.leaveQueue(w, w.queues[len(w.queues)-1])
 		}
 	}
 }
@@ -116,15 +123,16 @@ func (c *Core) sweepQueues() {
 }
 
 func (c *Core) countGivenUp(q *queue, dropped []*waiter, missing uint64) {
-	n, seconds := uint64(len(dropped))+missing, uint64(0)
+	n, seconds := missing, uint64(0)
 	for _, w := range dropped {
-		until := min(w.deadline, w.lastAsked+askMaxMillis/1000, c.now)
-		seconds += w.waited(until)
 		if w.queues[0] == q {
+			until := min(w.deadline, w.lastAsked+askMaxMillis/1000, c.now)
+			n++
+			seconds += w.waited(until)
 			c.countWaited(w, q.item, until)
 		}
 	}
-	c.countLeft(q.item, n, seconds)
+	c.countLeft(q.item, uint64(len(dropped))+missing, seconds)
 	c.count(queueKey(q.item), queueGaveUp, n)
 	c.countCell(c.counters.series(0, q.item, 0, WaitsGivenUp, Day, c.day()), n)
 }

@@ -106,5 +106,6 @@ func (w ChargeWay) defaultOfflineFor() int64 {
 func (w ChargeWay) valid() bool         { return w >= Scan && w <= ConcurrentInstance }
 func (w ChargeWay) countsDevices() bool { return w.Period() > 0 }
 
-// lends reports whether seats have short grants, and can be borrowed for longer [BORROW-1].
-func (w ChargeWay) lends() bool { return w == Server || w.BySlot() }
+// Leased reports whether seats have short grants, and can be borrowed for longer [BORROW-1].
+// It is only for muster itself.
+func (w ChargeWay) Leased() bool { return w == Server || w.BySlot() }

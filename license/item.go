@@ -164,7 +164,7 @@ func freeCapDefault(quota uint64) uint64 { return max(1, quota/10) }
 
 // OfflineLimit is after how many seconds without contact a grant ends at the latest; 0: with the seat [GRANT-1], [DEV-6].
 func (it Item) OfflineLimit() int64 {
-	if it.ChargeWay.lends() { // these ways ignore OfflineFor
+	if it.ChargeWay.Leased() { // these ways ignore OfflineFor
 		return it.GrantSeconds()
 	}
 	return it.OfflineFor
@@ -233,7 +233,7 @@ func always(*Item) bool { return true }
 
 // namesOffline leaves the default out where it does not say how long grants last.
 func namesOffline(it *Item) bool {
-	return it.OfflineFor != it.ChargeWay.defaultOfflineFor() || !it.ChargeWay.countsDevices() && !it.ChargeWay.lends()
+	return it.OfflineFor != it.ChargeWay.defaultOfflineFor() || !it.ChargeWay.countsDevices() && !it.ChargeWay.Leased()
 }
 
 func parseText(s string) (string, error) { return s, nil }

@@ -205,7 +205,7 @@ func (c *itemCheck) chargeWayTerms() {
 func (c *itemCheck) borrowAndPeriod() {
 	way := c.ChargeWay
 	switch {
-	case c.Borrow != 0 && !way.lends():
+	case c.Borrow != 0 && !way.Leased():
 		c.bad("Borrow", "is for charge way server and the concurrent ways only, not for %s", way)
 	case c.Borrow < 0 || c.Borrow > durationMax || c.Borrow%day != 0:
 		c.bad("Borrow", "is a number of whole days up to %s, such as 14d", FormatDuration(durationMax))

@@ -118,7 +118,7 @@ type NewerTerm struct {
 
 // Since is the first release that knows the term for the item's charge way.
 func (n NewerTerm) Since() Release {
-	if n.Field.Name == "FreeCap" && n.ChargeWay.lends() {
+	if n.Field.Name == "FreeCap" && n.ChargeWay.Leased() {
 		return Release5
 	}
 	return Since(n.Field.Name)

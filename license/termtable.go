@@ -120,7 +120,7 @@ var termTable = []termRow{
 	{
 		field: "FreeCap", key: "seatsFreedByHandMax", name: "Seats freed early", since: Release1,
 		words: func(it *Item) string {
-			hasSeats := it.ChargeWay.countsDevices() || it.ChargeWay.lends()
+			hasSeats := it.ChargeWay.countsDevices() || it.ChargeWay.Leased()
 			return when(hasSeats && it.FreeCapSeats() > 0, words.Number(it.FreeCapSeats())+" in 30 days")
 		},
 		less: func(was, is *Item) bool { return was.FreeCap == ownDefault || is.FreeCapSeats() < was.FreeCapSeats() },
@@ -253,7 +253,7 @@ func shorterOffline(was, is *Item) bool {
 	if is.ChargeWay.countsDevices() {
 		return limitFalls(was.OfflineFor, is.OfflineFor)
 	}
-	return !is.ChargeWay.lends() && is.OfflineFor < was.OfflineFor
+	return !is.ChargeWay.Leased() && is.OfflineFor < was.OfflineFor
 }
 
 // limitFalls compares two limits of which 0 stands for none.

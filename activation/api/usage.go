@@ -49,6 +49,8 @@ type Usage struct {
 	// The quota that the item needs at this pace if it is renewed for a year, rounded up. It includes earlier scans and
 	// pages. Missing with too little history.
 	Renewal uint64 `json:"renewal,omitempty"`
+	// How the field renewal relates to the need: at-least if the quota has limited the use, otherwise estimate.
+	RenewalKind forecast.Kind `json:"renewalKind,omitempty"`
 	// The field renewal of each item of the license, by ItemId.
 	Renewals     map[string]uint64 `json:"renewals,omitempty"`
 	RenewedUntil string            `json:"renewedUntil"` // the last day after a renewal for a year, as YYYY-MM-DD
@@ -81,8 +83,9 @@ func (s *Server) usageRoutes() []route {
 // judged is an item of an active license.
 type judged struct {
 	outlook.Item
-	fit outlook.Fit
-	end int64 // of the license
+	fit  outlook.Fit
+	end  int64         // of the license
+	kind forecast.Kind // of its renewal
 }
 
 func listUsage(x *apiRequest) error {
@@ -123,14 +126,15 @@ func listUsage(x *apiRequest) error {
 		return err
 	}
 	return web.WriteTable(x.w, x.r, answer, "usage", true, func(row func(...string)) {
-		row("license", "organization", "customer", "item", "charge way", "quota", "used", "fit", "why", "statement", "last day", "quota for a year")
+		row("license", "organization", "customer", "item", "charge way", "quota", "used", "fit", "why", "statement", "last day",
+			"quota for a year", "kind of quota")
 		for _, u := range answer.Usage {
 			used := fmt.Sprint(u.Used)
 			if u.Partial && u.Used == 0 {
 				used = "not known"
 			}
 			row(u.License, u.Organization, u.Customer, u.Item, u.ChargeWay, fmt.Sprint(u.Quota), used,
-				string(u.Fit), u.Why, u.Made.Format(time.DateOnly), u.LastDay, fmt.Sprint(u.Renewal))
+				string(u.Fit), u.Why, u.Made.Format(time.DateOnly), u.LastDay, fmt.Sprint(u.Renewal), string(u.RenewalKind))
 		}
 	})
 }
@@ -214,8 +218,8 @@ func judgeAll(tx *store.Tx) ([]judged, error) {
 		for _, i := range row.V.Items {
 			t, active := of[i.License]
 			if k := (key{i.License, i.Item}); active && i.Made >= newest[k].Made {
-				i = i.Under(t.quotas[i.Item])
-				newest[k] = judged{i, i.Judge(t.from, cmp.Or(t.ownEnds[i.Item], t.to)), t.to}
+				now := i.Under(t.quotas[i.Item])
+				newest[k] = judged{now, now.Judge(t.from, cmp.Or(t.ownEnds[i.Item], t.to)), t.to, i.RenewalKind()}
 			}
 		}
 	}
@@ -280,12 +284,17 @@ func (j *judged) view(tx *store.Tx) (Usage, error) {
 	if i := slices.IndexFunc(row.V.Items, func(t signer.Terms) bool { return t["ItemId"] == j.Item.Item }); i >= 0 {
 		item = row.V.Items[i]
 	}
-	return Usage{
+	u := Usage{
 		License: j.License, Organization: row.V.Organization, Customer: customer.Name,
 		Item: j.Item.Item, Description: item["Description"], Product: item["Product"],
 		ChargeWay: j.ChargeWay, Quota: j.Quota, Used: j.Used, Partial: j.Partial,
-		Fit: j.fit, Why: j.why(), Made: words.UnixTime(j.Made), LastDay: sale.LastDay(j.end), Renewal: j.renewal(), RenewedUntil: sale.LastDay(j.renewed()), Sole: len(row.V.Items) == 1,
-	}, err
+		Fit: j.fit, Why: j.why(), Made: words.UnixTime(j.Made), LastDay: sale.LastDay(j.end),
+		Renewal: j.renewal(), RenewedUntil: sale.LastDay(j.renewed()), Sole: len(row.V.Items) == 1,
+	}
+	if u.Renewal > 0 {
+		u.RenewalKind = j.kind
+	}
+	return u, err
 }
 
 // why says in a sentence how an item was judged.
@@ -306,7 +315,7 @@ func (j *judged) reason() string {
 		return fmt.Sprintf("only the %d fullest items of a server get a forecast", outlook.ForecastsMax)
 	case j.Every != "" && j.fit != outlook.Unknown:
 		return fmt.Sprintf("up to %s of %s a %s were used in the last 90 days; at this pace, a %[3]s needs %s",
-			words.Number(j.Used), quota, j.Every, words.Number(j.InPeriod()))
+			words.Number(j.Used), quota, j.Every, j.kind.Of(j.InPeriod()))
 	case j.fit == outlook.Full && j.Metered:
 		return "all " + quota + " are used"
 	case j.fit == outlook.Full:

@@ -11,6 +11,7 @@ import (
 
 	"muster/internal/calendar"
 	"muster/internal/forecast"
+	"muster/internal/quota"
 	"muster/license"
 	"muster/license/ledger"
 )
@@ -47,6 +48,8 @@ type Item struct {
 	Partial bool `json:"partial,omitempty"`
 	// Skipped says that the item got no forecast, because [ForecastsMax] others came first.
 	Skipped bool `json:"skipped,omitempty"`
+	// Uncut says that Year makes up for the days on which the quota was used up. Older releases did not.
+	Uncut bool `json:"uncut,omitempty"`
 }
 
 // Read reads the items of a statement. active has the names of the items of active licenses: all of them are read, and
@@ -71,7 +74,12 @@ func Read(s *ledger.Statement, active map[string]bool) []Item {
 	for n, c := range chosen {
 		c.Skipped = n >= ForecastsMax
 		if !c.Skipped {
-			c.lookAhead(daily(c.of, s.Made/calendar.DaySeconds, s.NotKnown), c.of.Used())
+			today := s.Made / calendar.DaySeconds
+			days := daily(c.of, today, s.NotKnown)
+			if c.Metered {
+				days, c.Uncut = forecast.Uncut(days, ranOut(c.of, days, today))
+			}
+			c.lookAhead(days, c.of.Used())
 		}
 		items = append(items, c.Item)
 	}
@@ -118,6 +126,9 @@ func yearOf(i *Item, days []uint64) uint64 {
 	if !i.Metered {
 		return max(i.Used, forecast.Level(days, year))
 	}
+	if i.Every == license.EveryMonth.String() { // see [Item.InPeriod]; a month may have 23 working days
+		return max(forecast.Amount(days, year), forecast.Usual(days, 31)*year/31)
+	}
 	return forecast.Amount(days, year)
 }
 
@@ -142,6 +153,24 @@ func daily(of *ledger.Item, today int64, gaps ledger.Gaps) (days []uint64) {
 		}
 	}
 	return days
+}
+
+// ranOut finds the days at whose end the quota was used up. A statement has no refusals, and only its current quota.
+func ranOut(of *ledger.Item, days []uint64, today int64) []bool {
+	out, drawn := make([]bool, len(days)), uint64(0)
+	first := today - int64(len(days))
+	if of.Every == 0 {
+		drawn = quota.Above(of.Used(), of.UsedIn(first, today+1))
+	}
+	for n, uses := range days {
+		at := (first + int64(n)) * calendar.DaySeconds
+		if of.Every != 0 && of.Every.PeriodAt(of.Period, at).From > at-calendar.DaySeconds {
+			drawn = 0
+		}
+		drawn += uses
+		out[n] = drawn >= of.Quota
+	}
+	return out
 }
 
 // peakIn is the most seats at a time from one day until the day before another.
@@ -231,10 +260,19 @@ func (i *Item) Renewal(until int64) uint64 {
 	return forecast.RoundUp(need)
 }
 
+// RenewalKind says how [Item.Renewal] relates to the need [STAT-7]. A statement does not show the devices that a full
+// quota has refused. Call it before [Item.Under].
+func (i *Item) RenewalKind() forecast.Kind {
+	if i.Used >= i.Quota && !i.Uncut {
+		return forecast.AtLeast
+	}
+	return forecast.Estimate
+}
+
 // InPeriod is what one period of a quota that starts again needs, at this pace.
 func (i *Item) InPeriod() uint64 {
 	if i.Every == license.EveryMonth.String() {
-		return max(i.Used, i.Year*31/year)
+		return max(i.Used, (i.Year*31+year-1)/year)
 	}
 	return max(i.Used, i.Year)
 }

@@ -203,6 +203,10 @@ func (a *Alert) Now() string {
 	case Seats, DailySeats, Uses, Overuse:
 		return fmt.Sprintf("%s (%s)%s", a.spent(), share, pick(a.Again != 0, "; the quota starts again on "+day(a.Again), ""))
 	case Failures:
+		if a.Of != a.Devices { // release 1.1 counted requests
+			return fmt.Sprintf("%s of %s failed in 24 hours (%s), of %s", words.Number(a.Value),
+				words.Plural(a.Of, "authorization", "authorizations"), share, words.Plural(a.Devices, "device", "devices"))
+		}
 		return fmt.Sprintf("%s of %s refused in 24 hours (%s)", words.Number(a.Value),
 			words.Plural(a.Of, "device", "devices"), share)
 	case Disputed:

@@ -18,7 +18,7 @@ func message() *Message {
 		return Measure{Rule: r, Subject: subject, Title: title, Value: value, Of: of}
 	}
 	failures := measure(Failures, "200001-100001", "Warehouse", 42, 200)
-	failures.Devices = 31
+	failures.Devices = 200
 	soon := measure(Expiry, "100001/gates", "Gate servers", 0, 0)
 	soon.Expiry, soon.End = at.Unix()+7*daySeconds, at.Unix()+14*daySeconds
 	grace := measure(Expiry, "100002/shop", "", 0, 0)
@@ -90,5 +90,13 @@ func TestMessage(t *testing.T) {
 	if a := e.Alerts[0]; e.Type != "alerts" || len(e.Alerts) != 6 || a.Rule != Seats || a.Subject != "100001/readers" || a.Threshold != 80 ||
 		a.URL != "https://licenses.example.com/items/100001/readers" || !strings.Contains(a.Text, "22 of 25") {
 		t.Errorf("event %+v", e)
+	}
+}
+
+// Release 1.1 stored the number of requests where later ones store that of devices.
+func TestStoredFailuresKeepTheirUnit(t *testing.T) { // [ALRT-4]
+	a := Alert{Measure: Measure{Rule: Failures, Value: 24, Of: 27, Devices: 6}}
+	if got, want := a.Now(), "24 of 27 authorizations failed in 24 hours (88 %), of 6 devices"; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

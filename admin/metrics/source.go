@@ -251,7 +251,7 @@ func collectItem(i *catalog.Item, ch chan<- prometheus.Metric) {
 	if from := i.Usage.PeriodFrom.Load(); from != 0 && i.NextPeriod(from) != 0 {
 		gauge(descPeriodEnd, float64(i.NextPeriod(from)))
 	}
-	if i.Usage.Waits.Load() > 0 {
+	if i.Usage.Waits.Load() > 0 || i.Usage.Waiting.Load() > 0 {
 		collectQueue(i, ch)
 	}
 	gauge(descExpiry, float64(i.Expiry))

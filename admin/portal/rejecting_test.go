@@ -47,7 +47,7 @@ func TestRejectAllReports(t *testing.T) {
 		t.Errorf("rejected twice: %d", g.status)
 	}
 	v.page("/report?period=2026-11").has("5 scans used", "42 rejected")
-	v.page("/statistics").has("Rejected</dt><dd>42", "Not charged</dt><dd>6")
+	v.page("/statistics").has("Rejected</dt><dd>42", "Not metered</dt><dd>6")
 	b.Time = b.Time.AddDate(0, 2, 0) // the records are gone
 	for period, want := range map[string]uint64{"2026-11": 5, "2026-12": 0, "term": 5} {
 		var r admin.Report

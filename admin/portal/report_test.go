@@ -44,5 +44,5 @@ func TestReportForManagers(t *testing.T) {
 	if g := v.post("/report/company", "name", "two\nlines"); g.status != http.StatusUnprocessableEntity {
 		t.Errorf("a name of two lines is answered %d, want 422", g.status)
 	}
-	v.page("/").has("<dt>Uses today</dt><dd>1</dd>") // without those of the seat
+	v.page("/").has("<dt>Metered uses today</dt><dd>1</dd>") // without those of the seat
 }

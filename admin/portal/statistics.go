@@ -303,7 +303,7 @@ func (d *statisticsPage) notCharged(x *pageRequest, s *admin.Statistics) error {
 		}
 	}
 	if n := s.Unmetered; n > 0 && s.NotKnown == nil {
-		d.Tiles = append(d.Tiles, tile{"Not charged", words.Number(n), "their items count no uses"})
+		d.Tiles = append(d.Tiles, tile{"Not metered", words.Number(n), "their items count no uses"})
 	}
 	return nil
 }

@@ -2,6 +2,7 @@ package usage
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"muster/engine"
@@ -14,35 +15,36 @@ import (
 // quotaNeededDays is how many days before today the demand covers.
 const quotaNeededDays = engine.DemandDays
 
-// demand is the need for the seats of a pool in the last quotaNeededDays [STAT-7].
+// demand is the need for the seats of a pool from one day until today [STAT-7].
 type demand struct {
+	*peak
 	pool    []*catalog.Item
-	counted []*catalog.Item // the pool, and its former members
-	most    uint64          // seats at a time
-	toOrder uint64          // the same, less the shortage that later purchases outside the pool have ended
-	unknown string          // why most may be too low, "" if it is exact
+	first   uint32 // day
+	toOrder uint64 // the peak, less the shortage that later purchases outside the pool have ended
+	unknown string // why a part of the last quotaNeededDays is not known; "" if all is
 }
 
-// demand reads the demand for an item's pool, once for all its members.
-func (r *Reader) demand(i *catalog.Item) *demand {
-	if d := r.demands[i.Ordinal]; d != nil {
+// demandKey names the demand of an item's pool since a day.
+type demandKey struct{ item, first uint32 }
+
+// demand reads the demand for an item's pool since a day, and at least in the last quotaNeededDays. It reads once for
+// all members.
+func (r *Reader) demand(i *catalog.Item, since uint32) *demand {
+	recent := r.today() - quotaNeededDays
+	first := min(recent, max(since, engine.Day.At(r.beginning)))
+	if d := r.demands[demandKey{i.Ordinal, first}]; d != nil {
 		return d
 	}
-	d := &demand{pool: r.cat.Pool(i)}
-	d.counted = append(r.formerMembers(i), d.pool...)
-	grain := engine.Day
-	if len(d.counted) > 1 { // items that were counted apart may have had their peaks at different hours
-		grain = engine.Hour
-	}
-	d.most = highest(r.needed(d.counted, grain))
+	d := &demand{pool: r.cat.Pool(i), first: first}
+	d.peak = r.peak(append(r.formerMembers(i), d.pool...), r.overlapping(d.pool), first, r.today())
 	d.toOrder = r.stillNeeded(d, i)
 	for _, member := range d.pool {
-		d.unknown = cmp.Or(d.unknown, r.whyUnknown(member))
+		d.unknown = cmp.Or(d.unknown, r.whyUnknown(member, recent, r.today()))
 		if len(d.pool) > 1 {
-			r.demands[member.Ordinal] = d
+			r.demands[demandKey{member.Ordinal, first}] = d
 		}
 	}
-	if d.unknown == "" && r.sharedBeforeCounting(d.counted) {
+	if d.unknown == "" && r.sharedBeforeCounting(d.items, recent, r.today()) {
 		d.unknown = "before its upgrade, the server did not count the seats of several items together"
 	}
 	return d
@@ -51,17 +53,17 @@ func (r *Reader) demand(i *catalog.Item) *demand {
 // stillNeeded takes the seats of later, wider items from the pool's earlier shortages. Those items count the same
 // devices now.
 func (r *Reader) stillNeeded(d *demand, i *catalog.Item) uint64 {
-	most := sumOfQuotas(d.inForceWith(i, r.now))
-	if d.most <= most {
-		return d.most
+	most := sumOfQuotas(inForceWith(d.pool, i, r.now))
+	if d.seats <= most {
+		return d.seats
 	}
-	wider := r.widerItems(d, i)
+	wider := widerItems(d.overlapping, i)
 	if len(wider) == 0 {
-		return d.most
+		return d.seats
 	}
-	grain := r.finestGrain(i)
-	first, _ := r.demandSpan(grain)
-	for at, needed := range r.needed(d.counted, grain) {
+	grain := r.finestGrain(i, d.first)
+	first, last := r.intervalsSince(d.first, grain)
+	for at, needed := range r.neededIn(d.items, grain, first, last) {
 		for other, arrived := range wider {
 			if arrived > (int64(first)+int64(at))*grain.Seconds() {
 				needed = quota.Above(needed, other.Quota)
@@ -72,46 +74,60 @@ func (r *Reader) stillNeeded(d *demand, i *catalog.Item) uint64 {
 	return most
 }
 
-// widerItems finds the valid items outside the pool that serve an item's requests in one of its projects. It gives the
-// unix second of each one's arrival, as far as that is known: a revision resets the time of the import.
-func (r *Reader) widerItems(d *demand, i *catalog.Item) map[*catalog.Item]int64 {
-	wider := map[*catalog.Item]int64{}
+// overlapping finds the valid items outside a pool that serve some of its requests in one of its projects.
+func (r *Reader) overlapping(pool []*catalog.Item) []*catalog.Item {
+	i, found := pool[0], map[*catalog.Item]bool{}
 	for _, project := range r.cat.ItemProjects(i) {
 		r.endLongTurn()
 		for _, other := range r.cat.ProjectAt(project).Items {
-			serves := other.ChargeWay == i.ChargeWay && other.Covers(i) && other.Validity(r.now) == protocol.OK
-			if !serves || slices.Contains(d.pool, other) {
-				continue
+			if other.ChargeWay == i.ChargeWay && (other.Covers(i) || i.Covers(other)) && other.Validity(r.now) == protocol.OK {
+				found[other] = true
 			}
+		}
+	}
+	for _, member := range pool {
+		delete(found, member)
+	}
+	return slices.Collect(maps.Keys(found))
+}
+
+// widerItems are those that permit all of an item's requests. It gives the unix second of each one's arrival, as far as
+// that is known: a revision resets the time of the import.
+func widerItems(overlapping []*catalog.Item, i *catalog.Item) map[*catalog.Item]int64 {
+	wider := map[*catalog.Item]int64{}
+	for _, other := range overlapping {
+		switch {
+		case !other.Covers(i):
+		case other.License.File.Revision == 1:
+			wider[other] = max(other.Start, other.License.Imported)
+		default:
 			wider[other] = other.Start
-			if other.License.File.Revision == 1 {
-				wider[other] = max(other.Start, other.License.Imported)
-			}
 		}
 	}
 	return wider
 }
 
-// finestGrain is the shortest interval for which all of an item's demand is known.
-func (t *timeline) finestGrain(i *catalog.Item) engine.Grain {
-	first, last := t.demandSpan(engine.Slot)
-	if i.ChargeWay.BySlot() && len(t.gaps(engine.Demand, engine.Slot, first, last)) == 0 {
-		return engine.Slot
+// finestGrain is the shortest interval for which all of an item's demand is known since a day.
+func (t *timeline) finestGrain(i *catalog.Item, day uint32) engine.Grain {
+	known := func(m engine.Measure, g engine.Grain) bool {
+		first, last := t.intervalsSince(day, g)
+		return len(t.gaps(m, g, first, last)) == 0
 	}
-	return engine.Hour
+	switch {
+	case i.ChargeWay.BySlot() && known(engine.Demand, engine.Slot):
+		return engine.Slot
+	case known(engine.Concurrency, engine.Hour):
+		return engine.Hour
+	}
+	return engine.Day
 }
 
-// demandSpan are the first and the last interval that the demand covers.
-func (t *timeline) demandSpan(g engine.Grain) (first, last uint32) {
-	return g.At(engine.DayPeriod(t.today() - quotaNeededDays).Start()), g.At(t.now)
+// intervalsSince are the first interval of a day, and the current one.
+func (t *timeline) intervalsSince(day uint32, g engine.Grain) (first, last uint32) {
+	return g.At(engine.DayPeriod(day).Start()), g.At(t.now)
 }
 
-// needed reads the most seats that some items needed together, in each interval that the demand covers.
-func (r *Reader) needed(items []*catalog.Item, g engine.Grain) []uint64 {
-	first, last := r.demandSpan(g)
-	return r.neededIn(items, g, first, last)
-}
-
+// neededIn reads the most seats that some items needed together, in each interval from first to last.
 func (r *Reader) neededIn(items []*catalog.Item, g engine.Grain, first, last uint32) []uint64 {
 	together, alone := make([]uint64, last-first+1), make([]uint64, last-first+1)
 	for _, i := range items {
@@ -149,15 +165,15 @@ func (r *Reader) formerMembers(i *catalog.Item) (former []*catalog.Item) {
 }
 
 // hasShares says whether a project has a cap or a reserve on one of the pool's items.
-func (d *demand) hasShares(cat *catalog.Catalog) bool {
-	return slices.ContainsFunc(d.pool, func(i *catalog.Item) bool {
+func hasShares(cat *catalog.Catalog, pool []*catalog.Item) bool {
+	return slices.ContainsFunc(pool, func(i *catalog.Item) bool {
 		capped := func(project uint32) bool { return cat.ProjectAt(project).CapOf(i) < i.Quota }
 		return len(cat.Reserves(i)) > 0 || slices.ContainsFunc(cat.ItemProjects(i), capped)
 	})
 }
 
-func (r *Reader) whyUnknown(i *catalog.Item) string {
-	first, last := r.demandSpan(engine.Day)
+// whyUnknown says why an item's demand may lack seats on the days from first to last; "" if it lacks none.
+func (r *Reader) whyUnknown(i *catalog.Item, first, last uint32) string {
 	var lost int64
 	r.Do(func(c *engine.Core) { lost = c.LostDemand(i.Ordinal) })
 	switch {
@@ -165,16 +181,15 @@ func (r *Reader) whyUnknown(i *catalog.Item) string {
 		return "more devices were refused than the server can tell apart"
 	case len(r.gaps(engine.Concurrency, engine.Day, max(first, engine.Day.At(max(i.Start, 0))), last)) > 0:
 		return "the server no longer has all use of that time"
-	case r.shortagesKnownFrom(i, first, last+1) != 0:
+	case r.earlierShortages(i, first, last+1).end != 0:
 		return "before its upgrade, the server did not count the devices that got no seat"
 	}
 	return ""
 }
 
 // sharedBeforeCounting says whether several items of a pool were in use on one day under an older release.
-func (r *Reader) sharedBeforeCounting(pool []*catalog.Item) bool {
-	first, _ := r.demandSpan(engine.Day)
-	last := engine.Day.At(r.history.CountedFrom())
+func (r *Reader) sharedBeforeCounting(pool []*catalog.Item, first, last uint32) bool {
+	last = min(last, engine.Day.At(r.history.CountedFrom()))
 	if len(pool) == 1 || last < first {
 		return false
 	}
@@ -188,35 +203,4 @@ func (r *Reader) sharedBeforeCounting(pool []*catalog.Item) bool {
 		}
 	}
 	return false
-}
-
-// inForceWith are the members of the pool that are in force now, or at the item's start, the longest-lasting first.
-func (d *demand) inForceWith(i *catalog.Item, now int64) []*catalog.Item {
-	at := max(now, i.Start)
-	list := slices.DeleteFunc(slices.Clone(d.pool), func(member *catalog.Item) bool {
-		return member.Validity(at) != protocol.OK || at >= member.Expiry
-	})
-	slices.SortFunc(list, func(a, b *catalog.Item) int {
-		return -cmp.Or(cmp.Compare(a.Expiry, b.Expiry), cmp.Compare(a.Ordinal, b.Ordinal))
-	})
-	return list
-}
-
-// partOf divides the demand among the items in force, so that their parts add up to it. The longest-lasting item also
-// gets the missing seats, and the item that ends first gives up the spare ones.
-func (d *demand) partOf(i *catalog.Item, now int64) uint64 {
-	items := d.inForceWith(i, now)
-	if len(items) == 0 {
-		return d.toOrder
-	}
-	missing := quota.Above(d.toOrder, sumOfQuotas(items))
-	rest := d.toOrder
-	for _, member := range items {
-		part := min(rest, member.Quota+missing)
-		if member.Ordinal == i.Ordinal {
-			return part
-		}
-		rest, missing = rest-part, 0
-	}
-	return 0
 }

@@ -41,15 +41,16 @@ func TestExpiredItemWithoutASuccessorKeepsItsDemand(t *testing.T) { // [STAT-7]
 	wantPrinted(t, "suggested seats", s.suggestions(), "[3]")
 }
 
-func TestDemandCoversThirtyDays(t *testing.T) { // [STAT-7]
+func TestDemandCoversThirtyDaysAndThePeriod(t *testing.T) { // [STAT-7]
 	s := newSite(t)
 	s.buy("L", floating)
 	s.work(5)
 	s.passDays(30)
 	s.work(1)
-	wantPrinted(t, "after 30 days", s.suggestions(), "[5]")
+	wantEqual(t, "after 30 days", s.row("2026-12", "L").SuggestedText(), "at least 5")
 	s.passDays(1)
-	wantPrinted(t, "after 31 days", s.suggestions(), "[1]")
+	wantEqual(t, "after 31 days", s.row("2026-12", "L").SuggestedText(), "exactly 1")
+	wantEqual(t, "the report of that month", s.row("2026-11", "L").SuggestedText(), "at least 5")
 }
 
 func TestPeaksAtDifferentHoursDoNotAddUp(t *testing.T) { // [STAT-7]

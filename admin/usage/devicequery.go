@@ -52,9 +52,14 @@ func ParseDeviceQuery(cat *catalog.Catalog, values url.Values, now int64) (*Devi
 		return nil, web.BadParameter("period", q.name,
 			"a day such as 2026-11-24, a month such as 2026-11, a quarter such as 2026-Q4, a year, or term; none to come")
 	}
-	q.last = engine.MonthPeriod(dayAt(p.to) - 1)
-	q.first = min(q.last, engine.MonthPeriod(max(dayAt(p.from), engine.Day.At(beginning(cat, now)))))
+	q.first, q.last = p.useMonths(beginning(cat, now))
 	return q, nil
+}
+
+// useMonths are the first and the last month of a period, on a server that began at a unix second.
+func (p Period) useMonths(beginning int64) (first, last engine.UsePeriod) {
+	last = engine.MonthPeriod(dayAt(p.to) - 1)
+	return min(last, engine.MonthPeriod(max(dayAt(p.from), engine.Day.At(beginning)))), last
 }
 
 // days are the first and the last day of the query.

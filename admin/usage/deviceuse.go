@@ -30,7 +30,7 @@ type UseByDevice struct {
 type UseSums struct {
 	// Scans, pages or other uses. Rejected ones are left out; those that were set aside and not reported count.
 	Uses          uint64 `json:"uses"`
-	HeldSeconds   uint64 `json:"heldSeconds"`        // how long a floating or server seat was held
+	HeldSeconds   uint64 `json:"heldSeconds"`        // how long a floating or server seat was held, by each instance
 	WaitedSeconds uint64 `json:"waitedSeconds"`      // the time in the queue for a seat
 	Refusals      uint64 `json:"refusals"`           // refused requests; a wait counts as one
 	Disputed      uint64 `json:"disputed,omitempty"` // further uses above the ceiling, which await a decision
@@ -43,7 +43,11 @@ type DeviceUse struct {
 	Label   string `json:"label,omitempty"` // what people call the device or user
 	Item    string `json:"item,omitempty"`  // the item, as LicenseId/ItemId; missing for refusals that name none
 	Project string `json:"project"`         // the project's id; empty if it was deleted
+	// The project's name; missing if it was deleted.
+	ProjectName string `json:"projectName,omitempty"`
 	UseSums
+	// Says until when heldSeconds leaves out the instances, as release 1.2 did; missing if all of them count.
+	Note string `json:"note,omitempty"`
 }
 
 // OtherUse is the use of an item that is not counted by device.
@@ -100,7 +104,7 @@ func (r *Reader) UseByDevice(q *DeviceQuery) *UseByDevice {
 		answer.More = len(rows) - int(q.Limit)
 		rows = rows[:q.Limit]
 	}
-	answer.add(r, q.name, rows)
+	answer.add(r, q.name, q.first, rows)
 	answer.Incomplete = r.useGap(q.first, q.last)
 	if answer.Incomplete == "" && slices.ContainsFunc(answer.Others, func(o OtherUse) bool { return o.Uses > 0 }) {
 		answer.Incomplete = "some uses have no device, such as those imported from a separated node"
@@ -108,20 +112,27 @@ func (r *Reader) UseByDevice(q *DeviceQuery) *UseByDevice {
 	return answer
 }
 
-// UseOfDevice reads all months of one device and then its days, the newest first.
-func (r *Reader) UseOfDevice(uuid [16]byte) *UseByDevice {
+// UseOfDevice reads the months of one device and then its days, the newest first. The total is that of the months, or
+// without them that of the days.
+func (r *Reader) UseOfDevice(uuid [16]byte, months, days bool) *UseByDevice {
 	answer := &UseByDevice{Devices: []DeviceUse{}}
-	month, day := engine.MonthPeriod(r.today()), engine.DayPeriod(r.today())
-	for p := month; p >= month-engine.UseMonths; p-- {
-		answer.add(r, periodName(p), r.useSums(p, p, engine.Scope{}, &uuid))
+	read := func(last, before engine.UsePeriod) {
+		for p := last; p >= last-before; p-- {
+			answer.add(r, periodName(p), p, r.useSums(p, p, engine.Scope{}, &uuid))
+		}
 	}
+	last, before := engine.MonthPeriod(r.today()), engine.UsePeriod(engine.UseMonths)
+	if !months {
+		last, before = engine.DayPeriod(r.today()), engine.UseDays
+	}
+	read(last, before)
 	for _, row := range answer.Devices {
 		answer.Total.add(row.UseSums)
 	}
-	for p := day; p >= day-engine.UseDays; p-- {
-		answer.add(r, periodName(p), r.useSums(p, p, engine.Scope{}, &uuid))
+	answer.Incomplete = r.useGap(last-before, last)
+	if months && days {
+		read(engine.DayPeriod(r.today()), engine.UseDays)
 	}
-	answer.Incomplete = r.useGap(month-engine.UseMonths, month)
 	return answer
 }
 
@@ -205,20 +216,35 @@ func (q *DeviceQuery) sort(rows []useSum) {
 	})
 }
 
-// add lists rows with their names.
-func (u *UseByDevice) add(r *Reader, period string, rows []useSum) {
+// add lists the rows of a period that begins with first, with their names.
+func (u *UseByDevice) add(r *Reader, period string, first engine.UsePeriod, rows []useSum) {
 	u.Devices = slices.Grow(u.Devices, len(rows))
 	for _, row := range rows {
 		view := DeviceUse{
 			Period: period, Device: license.UUID(row.uuid).String(), Item: r.itemName(row.Item), UseSums: row.UseSums,
 		}
 		if p := r.cat.ProjectAt(row.Project); p != nil {
-			view.Project = p.ID
+			view.Project, view.ProjectName = p.ID, p.Name
+		}
+		if i := r.cat.ItemAt(row.Item); i != nil && row.HeldSeconds > 0 {
+			view.Note = r.instancesNote(i, first)
 		}
 		r.Do(func(c *engine.Core) { view.Label = DeviceLabel(c, row.uuid) })
 		u.Devices = append(u.Devices, view)
 	}
 }
+
+// instancesNote says until when an item's seat time leaves out the instances; "" if it has them from a period on.
+func (r *Reader) instancesNote(i *catalog.Item, first engine.UsePeriod) (note string) {
+	r.Do(func(c *engine.Core) {
+		if from := c.InstancesFrom(); i.ChargeWay == license.ConcurrentInstance && first.Start() < from {
+			note = "seat time before " + minuteText(from) + " counts one instance per device"
+		}
+	})
+	return note
+}
+
+func minuteText(second int64) string { return words.Minute(words.UnixTime(second)) + " UTC" }
 
 func (r *Reader) itemName(ordinal uint32) string {
 	if item := r.cat.ItemAt(ordinal); item != nil {
@@ -235,18 +261,28 @@ func (r *Reader) useGap(first, last engine.UsePeriod) (text string) {
 	return text
 }
 
+// hasAllServed reports whether some periods have the use of each device that was served.
+func (r *Reader) hasAllServed(first, last engine.UsePeriod) bool {
+	all := true
+	for p := last; p >= first && all; p-- {
+		r.Do(func(c *engine.Core) { all = c.UseGapIn(p).HasAllServed() })
+	}
+	return all
+}
+
 func useGapText(c *engine.Core, p engine.UsePeriod) string {
 	switch c.UseGapIn(p) {
 	case engine.UseSwitchedOff:
 		return "counting by device is switched off"
 	case engine.UseNotUpgraded:
 		return "use is counted by device once all nodes of the cluster are upgraded"
-	case engine.UseTooManyDevices:
-		return "a server with more than " + words.Number(c.UseRowsMax()) + " devices counts no use by device"
+	case engine.UsePaused:
+		from, to := c.UsePause()
+		return "release 1.2 counted no use by device from " + minuteText(from) + " to " + minuteText(to)
 	case engine.UseExpired:
 		return fmt.Sprintf("use by device is kept for %d days, and by month for %d months", engine.UseDays, engine.UseMonths)
 	case engine.UseBeganLater:
-		return "use by device is not known before " + words.Minute(words.UnixTime(c.UseCountedFrom())) + " UTC"
+		return "use by device is not known before " + minuteText(c.UseCountedFrom())
 	case engine.UsePeriodFull:
 		return fmt.Sprintf("%s has reached the limit of %s rows", periodName(p), words.Number(c.UseRowsMax()))
 	case engine.UseTooManyRefused:
@@ -259,15 +295,16 @@ func useGapText(c *engine.Core, p engine.UsePeriod) string {
 func (u *UseByDevice) Rows(row func(...string)) {
 	number := func(n uint64) string { return strconv.FormatUint(n, 10) }
 	row("period", "device", "label", "item", "project", "uses", "seconds held", "seconds waited", "refusals", "disputed",
-		"note")
+		"note", "project name")
 	for _, d := range u.Devices {
 		row(d.Period, d.Device, d.Label, d.Item, d.Project, number(d.Uses), number(d.HeldSeconds),
-			number(d.WaitedSeconds), number(d.Refusals), number(d.Disputed), "")
+			number(d.WaitedSeconds), number(d.Refusals), number(d.Disputed), d.Note, d.ProjectName)
 	}
 	for _, o := range u.Others {
-		row(o.Period, "others", "", o.Item, "", number(o.Uses), NotKnown, NotKnown, number(o.Refusals), NotKnown, u.Incomplete)
+		row(o.Period, "others", "", o.Item, "", number(o.Uses), NotKnown, NotKnown, number(o.Refusals), NotKnown,
+			u.Incomplete, "")
 	}
 	if u.Others == nil && u.Incomplete != "" {
-		row("", "others", "", "", "", "", NotKnown, NotKnown, "", NotKnown, u.Incomplete)
+		row("", "others", "", "", "", "", NotKnown, NotKnown, "", NotKnown, u.Incomplete, "")
 	}
 }

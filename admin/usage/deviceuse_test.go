@@ -45,10 +45,10 @@ func TestUseByDevice(t *testing.T) { // [STAT-6]
 func TestUseOfOneDeviceByMonthAndDay(t *testing.T) { // [STAT-6]
 	s := busySite(t)
 	var answer *UseByDevice
-	s.read(func(r *Reader) { answer = r.UseOfDevice(s.device(1).uuid()) })
+	s.read(func(r *Reader) { answer = r.UseOfDevice(s.device(1).uuid(), true, true) })
 	of := "|" + s.device(1).id() + "||L/a|acme-lab|"
 	wantEqual(t, "table", table(answer.Rows),
-		"2026-11"+of+"15|0|0|0|0|\n2026-11-24"+of+"5|0|0|0|0|\n2026-11-23"+of+"10|0|0|0|0|")
+		"2026-11"+of+"15|0|0|0|0||lab\n2026-11-24"+of+"5|0|0|0|0||lab\n2026-11-23"+of+"10|0|0|0|0||lab")
 	wantEqual(t, "total", answer.Total.Uses, 15)
 }
 

@@ -44,7 +44,7 @@ func (p *itemPast) forecast() *Forecast {
 	if remaining(i) == 0 {
 		return &Forecast{Text: usedUpText(i, now), BeforeExpiry: true}
 	}
-	if o, enough := extrapolate(i, p.pace(), i.Level()); enough {
+	if o, enough := extrapolate(i, pace(p), i.Level()); enough {
 		return forecastView(i, catalog.Cover{}, o, now)
 	}
 	days, grain := uint32(forecast.HistoryMin), engine.Day

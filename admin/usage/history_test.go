@@ -40,8 +40,10 @@ func TestNoAdviceFromGaps(t *testing.T) { // [SOLD-5]
 		if got := p.forecast().Text; !strings.Contains(got, want) {
 			t.Errorf("got %q, want %q", got, want)
 		}
-		if need, known := p.suggested(nil, false); need != 0 || known {
-			t.Errorf("%d are suggested, want none", need)
+		var row ItemReport
+		row.suggest(itemFacts{past: &p, uses: &usesNeed{pasts: []*itemPast{&p}}}, today)
+		if row.Suggested != 0 || row.Known("suggested") {
+			t.Errorf("%d are suggested, want none", row.Suggested)
 		}
 	}
 }

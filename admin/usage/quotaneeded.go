@@ -11,9 +11,11 @@ import (
 
 // QuotaNeeded says how large a quota would have been enough [PLAN-2].
 type QuotaNeeded struct {
-	Text   string      `json:"text"`   // the result in a sentence
-	Method string      `json:"method"` // how it was calculated, in words [PLAN-6]
-	Steps  []QuotaStep `json:"steps"`  // possible quotas; the first one covers all demand
+	Text string `json:"text"` // the result in a sentence
+	// How the first step relates to the need: exact, at-least, at-most, or estimate, which promises nothing [STAT-7].
+	Kind   forecast.Kind `json:"kind"`
+	Method string        `json:"method"` // how it was calculated, in words [PLAN-6]
+	Steps  []QuotaStep   `json:"steps"`  // possible quotas; the first one is the peak of the demand
 	// Incomplete says that a part of the history is lost. Steps then follow from the rest, and are no advice [SOLD-5].
 	Incomplete bool `json:"incomplete,omitempty"`
 	// The other items that serve the same requests, as LicenseId/ItemId. The steps are for all of them together [STAT-8].
@@ -29,20 +31,22 @@ type QuotaStep struct {
 // QuotaNeeded reads the demand for an item with seats, and gives the result to use after the reader's turn.
 // The result is nil if no seat was needed.
 func (r *Reader) QuotaNeeded(i *catalog.Item, use func(*QuotaNeeded)) {
-	d, grain := r.demand(i), r.finestGrain(i)
-	needed := r.needed(d.counted, grain)
-	r.AfterTurn(func() { use(d.quotaNeeded(i, needed, int(grain.Seconds()/60), r.now)) })
+	d := r.demand(i, r.today())
+	grain := r.finestGrain(i, d.first)
+	first, last := r.intervalsSince(d.first, grain)
+	needed, kind := r.neededIn(d.items, grain, first, last), r.kindOf(d.peak)
+	r.AfterTurn(func() { use(d.quotaNeeded(i, kind, needed, int(grain.Seconds()/60), r.now)) })
 }
 
 // quotaNeeded describes the seats that were needed in intervals of some minutes each.
-func (d *demand) quotaNeeded(i *catalog.Item, needed []uint64, each int, now int64) *QuotaNeeded {
+func (d *demand) quotaNeeded(i *catalog.Item, kind forecast.Kind, needed []uint64, each int, now int64) *QuotaNeeded {
 	steps := forecast.QuotaNeeded(needed, 60/each, 8*60/each, 24*60/each, 7*24*60/each)
 	if steps == nil {
 		return nil
 	}
-	steps[0].Quota = max(steps[0].Quota, d.most)
-	e := &QuotaNeeded{Text: words.Number(steps[0].Quota) + " would have been enough for all", Method: demandMethod(i, each)}
-	for _, other := range d.inForceWith(i, now) {
+	steps[0].Quota = max(steps[0].Quota, d.seats)
+	e := &QuotaNeeded{Text: neededText(kind, steps[0].Quota), Kind: kind, Method: demandMethod(i, each)}
+	for _, other := range inForceWith(d.pool, i, now) {
 		if other.Ordinal != i.Ordinal {
 			e.With = append(e.With, other.Name())
 		}
@@ -50,18 +54,28 @@ func (d *demand) quotaNeeded(i *catalog.Item, needed []uint64, each int, now int
 	if e.With != nil {
 		e.Text += ", " + e.Together()
 	}
+	bound := ""
+	if kind != forecast.Exact {
+		e.Text, bound = e.Text+" ("+kind.Caution()+")", kind.Prefix()
+	}
 	for n, s := range steps {
 		e.Steps = append(e.Steps, QuotaStep{s.Quota, s.Over * each})
 		if n > 0 {
-			e.Text += fmt.Sprintf("; with %s, more were needed for %s", words.Number(s.Quota), minutesText(s.Over*each))
+			e.Text += fmt.Sprintf("; with %s, more were needed for %s", words.Number(s.Quota), bound+minutesText(s.Over*each))
 		}
 	}
 	if d.unknown != "" {
 		e.Incomplete, e.Text = true, "the quota that would have been enough is "+NotKnown
-		e.Method = fmt.Sprintf("at least %s were needed in the last %d days, but %s",
-			words.Number(steps[0].Quota), quotaNeededDays, d.unknown)
+		e.Method = fmt.Sprintf("%s in the last %d days, but %s", neededText(kind, steps[0].Quota), quotaNeededDays, d.unknown)
 	}
 	return e
+}
+
+func neededText(kind forecast.Kind, seats uint64) string {
+	if kind == forecast.Exact {
+		return words.Number(seats) + " would have been enough for all"
+	}
+	return kind.Of(seats) + " were needed at a time"
 }
 
 // Together names the other items that the numbers include; "" if there is none.
@@ -78,7 +92,7 @@ func (e *QuotaNeeded) Together() string {
 func demandMethod(i *catalog.Item, each int) string {
 	return fmt.Sprintf("this counts the seats that were in use, awaited or refused at one time in the last %d days, "+
 		"in steps of %s. A refused device counts until it gets a seat, or for %s after it last asked. "+
-		"Refusals by a project's cap or reserve are left out. If waiting only postponed work, fewer seats may do",
+		"Refusals by a project's cap or reserve are left out. "+kindsMethod,
 		quotaNeededDays, minutesText(each), minutesText(int(engine.PatienceSeconds(i)/60)))
 }
 

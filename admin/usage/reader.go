@@ -21,11 +21,15 @@ const turnTime = time.Millisecond
 // Long computations go to [Reader.AfterTurn].
 type Reader struct {
 	timeline
-	cat       *catalog.Catalog
-	titles    func() func(*catalog.Item) string // made at the first use
-	agreed    catalog.Level                     // the level that all nodes of the cluster have
-	demands   map[uint32]*demand                // by item
-	uncounted map[uint32][]uint32               // by project, see uncountedShortages
+	cat    *catalog.Catalog
+	titles func() func(*catalog.Item) string // made at the first use
+	agreed catalog.Level                     // the level that all nodes of the cluster have
+
+	// What several items of a reading share.
+	demands   map[demandKey]*demand
+	needs     map[uint32]*usesNeed           // by item
+	runs      map[uint32]map[uint32]*dayRuns // by day and item
+	uncounted map[uint32][]uint32            // by project, see uncountedShortages
 
 	decide   func(func(*engine.Core) error) error
 	core     *engine.Core  // nil between turns
@@ -41,7 +45,8 @@ type Reader struct {
 func Read(ctx context.Context, d objects.Decider, cat *catalog.Catalog, now int64, f func(*Reader)) error {
 	r := &Reader{
 		cat: cat, returned: make(chan struct{}), ended: make(chan error),
-		demands: map[uint32]*demand{}, uncounted: map[uint32][]uint32{},
+		demands: map[demandKey]*demand{}, needs: map[uint32]*usesNeed{},
+		runs: map[uint32]map[uint32]*dayRuns{}, uncounted: map[uint32][]uint32{},
 		decide: func(turn func(*engine.Core) error) error { return d.Do(ctx, turn) },
 	}
 	r.titles = sync.OnceValue(func() func(*catalog.Item) string { return titlesOf(cat) })

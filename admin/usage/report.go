@@ -10,6 +10,7 @@ import (
 
 	"muster/engine"
 	"muster/engine/catalog"
+	"muster/internal/forecast"
 	"muster/internal/web"
 	"muster/internal/words"
 )
@@ -59,11 +60,17 @@ type ItemReport struct {
 	RejectedUndated uint64 `json:"rejectedUndated,omitempty"`
 	// The part of used that was set aside for devices and never reported [SCAN-4].
 	NotReported uint64 `json:"notReported,omitempty"`
-	// Suggested is the quota to order next, by recent use, whatever the period; missing if that is not known.
+	// Suggested is the quota to order next, by the use since the period began and by recent use; missing if that is not
+	// known.
 	Suggested uint64 `json:"suggested,omitempty"`
+	// How the field suggested relates to the need: exact, at-least, at-most, or estimate, which promises nothing [STAT-7].
+	SuggestedKind forecast.Kind `json:"suggestedKind,omitempty"`
 	// If the quota was too small: the most seats that were held, awaited or refused at a time in the period, together
 	// with the items that serve the same requests [STAT-7].
-	Needed uint64 `json:"needed,omitempty"`
+	Needed     uint64        `json:"needed,omitempty"`
+	NeededKind forecast.Kind `json:"neededKind,omitempty"` // like suggestedKind, for the field needed
+	// The number of items that serve the same requests, with this one; missing if it is alone. Their suggestions add up.
+	SharedBy int `json:"sharedBy,omitempty"`
 	// An item that has room now when this one is full, as LicenseId/ItemId; missing if there is none [STAT-8].
 	Fallback string `json:"fallback,omitempty"`
 	// The license was revised after the period began. The fields quota and sold are the current ones.
@@ -81,6 +88,8 @@ type ItemReport struct {
 	NotKnown []string `json:"notKnown,omitempty"`
 
 	Projects []ProjectUse `json:"projects,omitempty"` // with byProject: the projects that used it, the busiest first
+
+	suggested, needed *peak // where these numbers are peaks, until they have their kinds
 
 	overQuota   int  // devices among Refused for which the quota was too small
 	runsOut     bool // the forecast ends before the license does
@@ -119,6 +128,26 @@ func (r *ItemReport) RefusedText() string {
 	return "at least " + words.Number(r.Refused)
 }
 
+// SuggestedText is Suggested with its kind, such as "at least 30"; "" without a suggestion.
+func (r *ItemReport) SuggestedText() string {
+	if r.Suggested == 0 {
+		return r.Shown("suggested", "")
+	}
+	return r.SuggestedKind.Of(r.Suggested)
+}
+
+// NeededText is Needed with its kind, such as "at least 30 were needed at a time"; "" if it is missing.
+func (r *ItemReport) NeededText() string {
+	if r.Needed == 0 {
+		return ""
+	}
+	text := cmp.Or(r.NeededKind.Prefix(), "up to ") + words.Number(r.Needed) + " were needed at a time"
+	if r.SharedBy > 0 {
+		text += fmt.Sprintf(", on %d items together", r.SharedBy)
+	}
+	return text
+}
+
 // Period is the time that a report covers.
 type Period struct {
 	name     string
@@ -152,6 +181,13 @@ func (r *Reader) Report(p Period, items []*catalog.Item, byProject bool) *Report
 		return i == nil || i.Product == "" || i.Start >= p.to.Unix()
 	})
 	r.eachItem(items, func(i *catalog.Item) { rows.read(r, i) })
+	r.EndTurn() // completes the rows
+	for n := range report.Items {
+		report.Items[n].addKinds(r)
+	}
+	if byProject {
+		r.addSeatTimes(report, p)
+	}
 	r.advise(report, p)
 	return report
 }
@@ -167,7 +203,7 @@ func (r *Report) LateText() string {
 // Rows gives the report as a table.
 func (r *Report) Rows(row func(...string)) {
 	row("item", "description", "product", "charge way", "quota", "used", "before", "refused", "last day", "outlook", "advice",
-		"quota per", "most in a period", "waits", "seconds waited", "rejected", "suggested quota")
+		"quota per", "most in a period", "waits", "seconds waited", "rejected", "suggested quota", "suggested kind")
 	for _, i := range r.Items {
 		before, suggested, queue := "", "", cmp.Or(i.Queue, &Waits{})
 		if i.Suggested > 0 {
@@ -180,7 +216,7 @@ func (r *Report) Rows(row func(...string)) {
 		row(i.Item, i.Description, i.Product, i.ChargeWay, number("quota", i.Quota), number("used", i.Used),
 			i.Shown("before", before), i.RefusedText(), i.LastDay, i.Outlook, i.Advice, i.Every,
 			number("mostInPeriod", i.MostInPeriod), number("queue", queue.Waits), number("queue", queue.Seconds),
-			number("rejected", i.Rejected), i.Shown("suggested", suggested))
+			number("rejected", i.Rejected), i.Shown("suggested", suggested), string(i.SuggestedKind))
 	}
 }
 

@@ -42,8 +42,8 @@ func TestReportAsATable(t *testing.T) { // [STAT-2]
 	s.device(1).use(5)
 	s.deviceIn("shop", 1).checkIn()
 	wantEqual(t, "rows", table(s.report("2026-12").Rows), ""+
-		"L/a|Scanner|P|scan|1000|5|30|0|2027-12-31 UTC||nothing to do||0|0|0|0|\n"+
-		"M/a||P|concurrent-device|1|1||0|2027-12-31 UTC||nothing to do||0|0|0|0|1")
+		"L/a|Scanner|P|scan|1000|5|30|0|2027-12-31 UTC||nothing to do||0|0|0|0||\n"+
+		"M/a||P|concurrent-device|1|1||0|2027-12-31 UTC||nothing to do||0|0|0|0|1|exact")
 }
 
 func TestRefusedText(t *testing.T) { // [STAT-5]

@@ -8,15 +8,15 @@ import (
 	"time"
 
 	"muster/engine/catalog"
+	"muster/internal/forecast"
 	"muster/internal/itemwords"
 	"muster/internal/words"
 )
 
 // advise adds the advice to the rows of a report. It judges together the items that serve the same requests [STAT-8].
 func (r *Reader) advise(report *Report, p Period) {
-	r.EndTurn() // completes the rows
 	var items []*catalog.Item
-	a := adviser{rows: map[uint32]*ItemReport{}, from: report.From, now: report.Made}
+	a := adviser{cat: r.cat, rows: map[uint32]*ItemReport{}, from: report.From, now: report.Made}
 	for n := range report.Items {
 		if i, ok := r.cat.ItemByName(report.Items[n].Item); ok && !i.Removed && !i.License.Archived {
 			items = append(items, i)
@@ -41,6 +41,7 @@ func (r *Reader) advise(report *Report, p Period) {
 
 // adviser makes the advice of a report.
 type adviser struct {
+	cat  *catalog.Catalog
 	rows map[uint32]*ItemReport // by item ordinal
 	from time.Time              // the start of the period
 	now  time.Time
@@ -57,6 +58,7 @@ func (a *adviser) addMissingRows(r *Reader, p Period, covers []catalog.Cover) {
 			other.read(r, i)
 			r.EndTurn()
 			if len(other.report.Items) > 0 {
+				other.report.Items[0].addKinds(r)
 				a.rows[i.Ordinal] = &other.report.Items[0]
 			}
 		}
@@ -107,10 +109,14 @@ func (a *adviser) quotaAdvice(i *catalog.Item, cover catalog.Cover) string {
 func (a *adviser) total(s *catalog.Supply) *ItemReport {
 	total := *a.rows[s.Lead.Ordinal]
 	for _, i := range s.Counted {
-		if row := a.rows[i.Ordinal]; row != nil && i.Ordinal != s.Lead.Ordinal {
+		switch row := a.rows[i.Ordinal]; {
+		case row == nil || i.Ordinal == s.Lead.Ordinal:
+		case a.servesDevicesOf(s.Lead, i):
 			total.Suggested += row.Suggested
 			total.Needed = max(total.Needed, row.Needed)
 			total.Refused, total.overQuota = max(total.Refused, row.Refused), max(total.overQuota, row.overQuota)
+		default: // its shortage is advised in its own row
+			total.Suggested += min(row.Suggested, i.Quota)
 		}
 	}
 	isNew := func(i *catalog.Item) bool { return max(i.Start, i.License.Imported) > a.from.Unix() }
@@ -122,6 +128,15 @@ func (a *adviser) total(s *catalog.Supply) *ItemReport {
 		total.Refused, total.overQuota = total.Refused-total.overQuota, 0
 	}
 	return &total
+}
+
+// servesDevicesOf reports whether all devices of another item can use an item.
+func (a *adviser) servesDevicesOf(i, other *catalog.Item) bool {
+	lacks := func(project uint32) bool {
+		_, has := slices.BinarySearch(a.cat.ItemProjects(i), project)
+		return !has
+	}
+	return i.Covers(other) && !slices.ContainsFunc(a.cat.ItemProjects(other), lacks)
 }
 
 // shortage is the advice for a supply that is too small, or will be before its horizon; "" for others.
@@ -137,6 +152,8 @@ func (r *ItemReport) shortage(s *catalog.Supply, h horizon, now time.Time) strin
 		return "it is used up for this " + r.Every + ": wait until it starts again, or ask the vendor for a larger quota"
 	case metered && unused == 0:
 		return "it is used up: ask the vendor for a larger quota"
+	case metered && r.overQuota > 0:
+		return "the quota was used up for " + r.devices(r.overQuota) + ": ask the vendor for a larger quota"
 	case r.overQuota > 0:
 		return r.devices(r.overQuota) + " found no room: " + freeOrOrder
 	case metered && r.Every == "" && r.Outlook == "" && float64(r.Suggested)*yearsLeft > float64(unused):
@@ -149,7 +166,7 @@ func (r *ItemReport) shortage(s *catalog.Supply, h horizon, now time.Time) strin
 		return "up to " + words.Number(r.Used) + " were in use at a time: " +
 			"the overuse budget covers what is above the quota; see how much is left"
 	case i.TakesSeats() && r.Suggested > sumOfQuotas(s.Counted):
-		return fmt.Sprintf("%s were needed in the last %d days: %s", words.Number(r.Suggested), quotaNeededDays, freeOrOrder)
+		return r.SuggestedKind.Of(r.Suggested) + " were needed at a time: " + freeOrOrder
 	}
 	return ""
 }
@@ -163,6 +180,7 @@ func (r *ItemReport) otherAdvice(i *catalog.Item) string {
 			", but it is not known whether on this item: ask its users before you order"
 	case !r.Known("used") || !r.Known("suggested"):
 		return "a part of its history is not known: ask its users before you order"
+	case r.SuggestedKind == forecast.AtLeast || r.SuggestedKind == forecast.Estimate: // no upper bound is known
 	case i.TakesSeats() && !i.Perpetual() && r.Used > 0 && needed*10 < i.Quota*7:
 		return fmt.Sprintf("at most %s of %s were needed: a smaller quota may do at the next renewal",
 			words.Number(needed), words.Number(i.Quota))

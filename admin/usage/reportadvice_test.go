@@ -23,7 +23,7 @@ func TestAdviceForOneItem(t *testing.T) { // [STAT-7]
 		"just enough seats":  {seats, work(2), "nothing to do"},
 		"too few seats":      {seats, work(5), "3 devices found no room: " + freeOrOrder},
 		"seats on tolerance": {seats + "; Tolerance: 50", work(3),
-			"3 were needed in the last 30 days: " + freeOrOrder},
+			"exactly 3 were needed at a time: " + freeOrOrder},
 		"70 % of the seats":     {seats + "; Quota: 10", work(7), "nothing to do"},
 		"seats that nobody has": {seats + "; Quota: 10", idle, "nothing to do"},
 		"spare seats": {seats + "; Quota: 10", work(6),
@@ -82,7 +82,7 @@ func TestLeadIsAdvisedByTheItemsThatAReportLeavesOut(t *testing.T) { // [STAT-8]
 	s.buy("L", seats, "Tolerance: 50")
 	s.buy("M", seats, "Tolerance: 50")
 	s.work(5)
-	wantEqual(t, "advice", s.row("term", "M").Advice, "5 were needed in the last 30 days: "+freeOrOrder)
+	wantEqual(t, "advice", s.row("term", "M").Advice, "exactly 5 were needed at a time: "+freeOrOrder)
 }
 
 func TestUsedUpPackNamesTheNextOne(t *testing.T) { // [STAT-8]
@@ -124,12 +124,57 @@ func TestNoSecondOrderAfterTheAdviceWasFollowed(t *testing.T) { // [STAT-8]
 func TestAdviceAfterAnUpgrade(t *testing.T) { // [STAT-5]
 	s := newSite(t)
 	s.beforeUpgrade(func() {
-		s.buy("L", seats)
-		s.work(3)
+		s.buy("L", floating)
+		s.buy("M", floating, "Product: Q")
+		s.work(4)
+		s.work(4)
 	})
-	wantEqual(t, "refusals before it", s.row("term", "L").Advice,
+	wantEqual(t, "refusals before it", s.row("term", "L").Advice, "2 devices found no room: "+freeOrOrder)
+	wantEqual(t, "another item of the project", s.row("term", "M").Advice, "nothing to do")
+	s.work(3)
+	wantEqual(t, "refusals after it", s.row("term", "L").Advice, "at least 2 devices found no room: "+freeOrOrder)
+}
+
+func TestAdviceAfterAnUpgradeWithoutTheRecords(t *testing.T) { // [STAT-5]
+	s := newSite(t)
+	s.beforeUpgrade(func() {
+		s.buy("L", floating)
+		s.work(3)
+		s.denyHandshakes(1100)
+	})
+	wantEqual(t, "advice", s.row("term", "L").Advice,
 		"devices found no room before 24 Nov 2026, but it is not known whether on this item: "+
 			"ask its users before you order")
-	s.work(3)
-	wantEqual(t, "refusals after it", s.row("term", "L").Advice, "at least 1 device found no room: "+freeOrOrder)
+}
+
+func TestScansThatRanOutOnTheirFirstDay(t *testing.T) { // [STAT-7]
+	s := newSite(t)
+	s.buy("L", monthly, "Tolerance: 0")
+	for range 10 { // until 2 December
+		s.device(1).use(1000)
+		s.device(2).use(1000)
+		s.passDays(1)
+	}
+	wantEqual(t, "suggested", s.row("2026-11", "L").SuggestedText(), "at least 10,000")
+}
+
+func TestCapDoesNotCutOffTheUseOfAnItem(t *testing.T) { // [STAT-7]
+	s := newSite(t)
+	s.buy("L", "Quota: 100000")
+	s.setItems("shop", "L")
+	s.capAt("L", 0)
+	for range 20 {
+		s.device(1).use(10)
+		s.deviceIn("shop", 1).use(10)
+		s.passDays(1)
+	}
+	wantEqual(t, "suggested", s.row("term", "L").SuggestedText(), "about 3,700")
+}
+
+func TestForecastAfterATopUp(t *testing.T) { // [STAT-7]
+	s := newSite(t)
+	s.buy("L", "Quota: 200", "Tolerance: 0")
+	s.scanDaily(60, 10)
+	s.buy("L", "Quota: 500")
+	wantPart(t, "outlook", s.row("term", "L").Outlook, "the quota is used up on 21 Feb 2027")
 }

@@ -40,5 +40,8 @@ func (r *ItemReport) line() string {
 	if !r.Known("before") {
 		text += ", the month before is " + NotKnown
 	}
+	if r.Suggested > 0 {
+		text += "; suggested quota: " + r.SuggestedText()
+	}
 	return text
 }

@@ -4,10 +4,10 @@ import "testing"
 
 func TestUseByProject(t *testing.T) { // [PRJ-2]
 	for name, c := range map[string]struct{ terms, want string }{
-		"scans of former projects have a row": {"", "L/a||scan|acme-shop|shop|3\nL/a||scan|acme-lab|lab|2\n" +
-			"L/a||scan||Former projects|1"},
-		"seats have none": {seats + "; Quota: 10", "L/a||device-yearly|acme-shop|shop|3\n" +
-			"L/a||device-yearly|acme-lab|lab|2"},
+		"scans of former projects have a row": {"", "L/a||scan|acme-shop|shop|3|\nL/a||scan|acme-lab|lab|2|\n" +
+			"L/a||scan||Former projects|1|"},
+		"seats have none": {seats + "; Quota: 10", "L/a||device-yearly|acme-shop|shop|3|\n" +
+			"L/a||device-yearly|acme-lab|lab|2|"},
 	} {
 		s := newSite(t)
 		s.buy("L", c.terms)
@@ -26,7 +26,7 @@ func TestProjectsAreReadOnlyOnRequest(t *testing.T) {
 	s := newSite(t)
 	s.buy("L")
 	s.device(1).use(7)
-	wantEqual(t, "rows", table(s.reportOf("2026-11", false, s.item("L")).ProjectRows), "L/a||scan||All projects|7")
+	wantEqual(t, "rows", table(s.reportOf("2026-11", false, s.item("L")).ProjectRows), "L/a||scan||All projects|7|")
 }
 
 func TestReportSaysWhenItLeavesProjectsOut(t *testing.T) { // [STAT-5]
@@ -42,6 +42,6 @@ func TestReportSaysWhenItLeavesProjectsOut(t *testing.T) { // [STAT-5]
 		rows.read(r, s.item("L"))
 		rows.read(r, s.item("M"))
 	})
-	wantEqual(t, "rows", table(rows.report.ProjectRows), "L/a||scan|acme-lab|lab|7\nM/a||scan||All projects|5")
+	wantEqual(t, "rows", table(rows.report.ProjectRows), "L/a||scan|acme-lab|lab|7|\nM/a||scan||All projects|5|")
 	wantEqual(t, "projects left out", rows.report.ProjectsLeftOut, true)
 }

@@ -34,7 +34,9 @@ func (m *reportRows) read(r *Reader, i *catalog.Item) {
 	}
 	f := itemFacts{past: r.past(i, first), queue: r.waitsIn(i, m.begin(i, 0), dayAt(m.to))}
 	if i.TakesSeats() {
-		f.seats = r.demand(i)
+		f.seats = r.demand(i, dayAt(m.from))
+	} else if i.ChargeWay.Metered() {
+		f.uses = r.usesNeed(f.past)
 	}
 	f.refused, f.projects = r.shortages(i, m.Period, f.seats), m.readProjects(r, f.past)
 	r.AfterTurn(func() { m.add(f, r.titles()(i)) })
@@ -46,6 +48,7 @@ type itemFacts struct {
 	queue    *Waits
 	refused  shortages
 	seats    *demand
+	uses     *usesNeed
 	projects []ProjectUse
 }
 
@@ -72,9 +75,7 @@ func (m *reportRows) add(f itemFacts, title string) {
 		return
 	}
 	if !gone && !row.paceUnknown {
-		var known bool
-		row.Suggested, known = p.suggested(f.seats, row.runsOut)
-		row.noteKnown("suggested", known)
+		row.suggest(f, dayAt(m.from))
 	}
 	m.report.Items = append(m.report.Items, row)
 }
@@ -131,8 +132,18 @@ func (m *reportRows) addMostInPeriod(row *ItemReport, p *itemPast) {
 
 func (r *ItemReport) addRefused(s shortages) {
 	r.Refused, r.overQuota, r.RefusedSince = int(s.Devices), int(s.OverQuota), dayText(s.knownFrom)
-	r.Needed = s.needed
+	r.needed = s.needed
 	r.noteKnown("refused", !s.Repeats)
+}
+
+// addKinds completes the numbers that are peaks.
+func (r *ItemReport) addKinds(rd *Reader) {
+	if r.needed != nil {
+		r.Needed, r.NeededKind = r.needed.seats, rd.kindOf(r.needed)
+	}
+	if r.suggested != nil {
+		r.SuggestedKind = rd.kindOf(r.suggested)
+	}
 }
 
 // useText describes a use in the period. It names the quota only if that was the same all the time.

@@ -108,7 +108,7 @@ func TestLostUseIsNotShownAsZero(t *testing.T) { // [SOLD-5]
 	report := s.report("2026-11")
 	wantPrinted(t, "unknown fields", report.Items[0].NotKnown, "[used before]")
 	wantPart(t, "table", table(report.Rows), "|1000|not known|not known|")
-	wantEqual(t, "by project", table(report.ProjectRows), "L/a||scan||All projects|not known")
+	wantEqual(t, "by project", table(report.ProjectRows), "L/a||scan||All projects|not known|")
 	wantPart(t, "mail", report.Mail().Lines[0].Text, ": the use is not known, the month before is not known")
 	wantEqual(t, "advice", report.Items[0].Advice, "a part of its history is not known: ask its users before you order")
 	wantEqual(t, "the total", s.row("term", "L").Used, 7)

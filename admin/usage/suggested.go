@@ -3,66 +3,143 @@ package usage
 import (
 	"slices"
 
+	"muster/engine"
+	"muster/engine/catalog"
 	"muster/internal/calendar"
 	"muster/internal/forecast"
 	"muster/license"
 )
 
-const suggestedMethod = "Suggested seats are those needed in the last 30 days, plus a year's growth if they will " +
-	"run out. Items that serve the same requests share them. " +
+const suggestedMethod = "Suggested seats are the most that were needed since the period began or in the last 30 days, " +
+	"plus a year's growth if they will run out. " + kindsMethod + ". " +
 	"Suggested scans and pages are those of the last year, or more if the last 90 days were busier " +
-	"or the forecast is higher"
+	"or the forecast is higher. Days without quota count like the days before them. " +
+	"Items that serve the same requests share the suggestion"
 
 // The present pace of scans and pages is that of the last paceDays, or of at least paceDaysMin since the first use.
 const paceDays, paceDaysMin = 90, 14
 
-// suggested is the quota to order next for the item, 0 with too little use. known is false if a part of its history
-// is lost. seats is nil for an item without seats. runsOut says that the forecast ends before the license.
-func (p *itemPast) suggested(seats *demand, runsOut bool) (need uint64, known bool) {
-	i := p.item
+// suggest adds the quota to order next, for a report that begins on a day. With too little use, there is none.
+func (r *ItemReport) suggest(f itemFacts, since uint32) {
+	i, now := f.past.item, f.past.now
 	switch {
-	case i.ChargeWay.Metered():
-		need, known = p.usesNeeded()
-	case !i.TakesSeats():
-		return 0, true
-	default:
-		need, known = seats.partOf(i, p.now), seats.unknown == ""
-	}
-	if !known {
-		return 0, false
-	}
-	if runsOut && i.TakesSeats() && !i.ChargeWay.BySlot() {
-		need = max(need, i.Quota, forecast.Level(p.daily(seatHistoryDays), 365))
-	}
-	return need, true
-}
-
-// usesNeeded is the quota of scans or pages that recent use needs.
-func (p *itemPast) usesNeeded() (need uint64, known bool) {
-	daily, days := p.daily(forecast.DaysMax), 365
-	if remaining(p.item) == 0 { // the days after the quota ran out say nothing about the need
-		for len(daily) > 0 && daily[len(daily)-1] == 0 {
-			daily = daily[:len(daily)-1]
+	case f.uses != nil && r.noteKnown("suggested", f.uses.known(i)):
+		need, kind := f.uses.of(i, since)
+		r.share(need, f.uses.pool, i, now)
+		r.SuggestedKind = kind
+	case f.seats != nil && r.noteKnown("suggested", f.seats.unknown == ""):
+		r.share(f.seats.toOrder, f.seats.pool, i, now)
+		r.suggested = f.seats.peak
+		if r.runsOut && !i.ChargeWay.BySlot() {
+			r.Suggested = max(r.Suggested, i.Quota, forecast.Level(f.past.daily(seatHistoryDays), 365))
+			r.SuggestedKind, r.suggested = forecast.Estimate, nil
 		}
 	}
-	if p.item.Every == license.EveryMonth {
-		days = 31
+	if r.Suggested == 0 {
+		r.SuggestedKind, r.suggested = "", nil
 	}
-	need = usesFor(days, daily)
-	if need > 0 {
-		need = max(need, p.usesOfPeriod(daily))
-	}
-	return need, p.known(p.today()-uint32(max(days, paceDays)), p.today())
 }
 
-// usesOfPeriod estimates the uses of the whole present period of a quota that starts again; 0 for other quotas.
-func (p *itemPast) usesOfPeriod(daily []uint64) uint64 {
-	next := p.item.NextPeriod(p.now)
-	if next == 0 {
-		return 0
+// share suggests the item's part of what its pool needs.
+func (r *ItemReport) share(need uint64, pool []*catalog.Item, i *catalog.Item, now int64) {
+	items := inForceWith(pool, i, now)
+	r.Suggested = partOf(need, items, i)
+	if len(items) > 1 {
+		r.SharedBy = len(items)
 	}
-	rest := forecast.Amount(daily, int((next-p.now)/calendar.DaySeconds))
-	return forecast.RoundUp(p.item.Usage.Use().Used() + rest)
+}
+
+// usesNeed is the need for the scans or pages of a pool.
+type usesNeed struct {
+	pool  []*catalog.Item
+	pasts []*itemPast // of the pool
+
+	daily []uint64 // computed at its first use; see [dailyNeed]
+	whole bool
+}
+
+// usesNeed reads the other members of an item's pool, once for all of them.
+func (r *Reader) usesNeed(own *itemPast) *usesNeed {
+	if n := r.needs[own.item.Ordinal]; n != nil {
+		return n
+	}
+	n := &usesNeed{pool: r.cat.Pool(own.item), pasts: []*itemPast{own}}
+	for _, member := range n.pool {
+		if member.Ordinal != own.item.Ordinal {
+			n.pasts, r.needs[member.Ordinal] = append(n.pasts, r.past(member, r.today())), n
+		}
+	}
+	return n
+}
+
+// dailyNeed is the use of some items on each day until yesterday, as if their quotas had not run out. See
+// [forecast.Uncut] for whole.
+func dailyNeed(pasts []*itemPast) (daily []uint64, whole bool) {
+	today, empty := pasts[0].today(), true
+	var refusals []uint64
+	for _, p := range pasts {
+		daily = addAligned(daily, p.daily(forecast.DaysMax))
+		refusals = addAligned(refusals, p.ranOut.in(0, today))
+		empty = empty && remaining(p.item) == 0 && p.usedIn(today, today+1) == 0
+	}
+	ranOut := make([]bool, len(daily))
+	for back := 1; back <= min(len(daily), len(refusals)); back++ {
+		ranOut[len(daily)-back] = refusals[len(refusals)-back] > 0
+	}
+	for day := len(daily) - 1; empty && day >= 0 && daily[day] == 0; day-- { // devices may have stopped asking
+		ranOut[day] = true
+	}
+	return forecast.Uncut(daily, ranOut)
+}
+
+// suggestedDays is the time that a suggestion for an item covers.
+func suggestedDays(i *catalog.Item) int {
+	if i.Every == license.EveryMonth {
+		return 31
+	}
+	return 365
+}
+
+// known is false if a part of the recent history is lost.
+func (n *usesNeed) known(i *catalog.Item) bool {
+	return !slices.ContainsFunc(n.pasts, func(p *itemPast) bool {
+		return !p.known(p.today()-uint32(max(suggestedDays(i), paceDays)), p.today())
+	})
+}
+
+// of is the need for the time of an item's suggestion. It covers each of the item's periods since a day.
+func (n *usesNeed) of(i *catalog.Item, since uint32) (uint64, forecast.Kind) {
+	if n.daily == nil {
+		n.daily, n.whole = dailyNeed(n.pasts)
+	}
+	days := suggestedDays(i)
+	if !n.whole {
+		return sum(n.daily[max(0, len(n.daily)-days):]), forecast.AtLeast
+	}
+	need := usesFor(days, n.daily)
+	if need > 0 && i.Every != 0 {
+		need = max(need, forecast.RoundUp(n.busiestPeriod(i, since)))
+	}
+	return need, forecast.Estimate
+}
+
+// busiestPeriod is the most that a period of a quota that starts again has needed since a day. The current period
+// includes a forecast for its rest.
+func (n *usesNeed) busiestPeriod(i *catalog.Item, since uint32) (most uint64) {
+	now, today := n.pasts[0].now, n.pasts[0].today()
+	daily := byDay{today - uint32(len(n.daily)), n.daily}
+	for at := max(engine.DayPeriod(max(min(since, today), daily.first)).Start(), i.Start); at != 0 && at <= now; {
+		period := i.PeriodAt(at)
+		need := sum(daily.in(engine.Day.At(max(period.From, 0)), engine.Day.At(period.To)))
+		if at = i.NextPeriod(at); at > now {
+			need += forecast.Amount(n.daily, int((at-now)/calendar.DaySeconds))
+			for _, p := range n.pasts {
+				need += p.usedIn(today, engine.Day.At(period.To))
+			}
+		}
+		most = max(most, need)
+	}
+	return most
 }
 
 // usesFor estimates the uses in so many days, rounded up to two significant digits; 0 with too little history.
@@ -73,5 +150,5 @@ func usesFor(days int, daily []uint64) uint64 {
 	}
 	lately := daily[max(first, len(daily)-paceDays):]
 	before, atPace := sum(daily[max(len(daily)-days, 0):]), sum(lately)*uint64(days)/uint64(len(lately))
-	return forecast.RoundUp(max(before, atPace, forecast.Amount(daily, days)))
+	return forecast.RoundUp(max(before, atPace, forecast.Usual(lately, days), forecast.Amount(daily, days)))
 }

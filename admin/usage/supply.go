@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"muster/engine/catalog"
-	"muster/internal/forecast"
 	"muster/internal/itemwords"
 )
 
@@ -94,24 +93,25 @@ func (r *Reader) outlook(s *catalog.Supply) *outlook {
 		pasts[n] = r.past(i, r.today())
 	}
 	r.AfterTurn(func() {
-		var daily []uint64
-		for _, p := range pasts {
-			daily = addAligned(daily, p.pace())
-		}
-		o.Outlook, o.enoughHistory = extrapolate(s.Lead, daily, s.Level)
+		o.Outlook, o.enoughHistory = extrapolate(s.Lead, pace(pasts...), s.Level)
 	})
 	return o
 }
 
-// pace is the daily use on which a forecast is based, until yesterday.
-func (p *itemPast) pace() []uint64 {
-	switch {
-	case p.item.ChargeWay.Metered():
-		return p.daily(forecast.DaysMax)
-	case p.item.ChargeWay.BySlot():
-		return p.overuse
+// pace is the daily use on which a forecast of some items with one charge way is based, until yesterday.
+func pace(pasts ...*itemPast) (daily []uint64) {
+	for _, p := range pasts {
+		switch {
+		case p.item.ChargeWay.Metered():
+			daily, _ = dailyNeed(pasts)
+			return daily
+		case p.item.ChargeWay.BySlot():
+			daily = addAligned(daily, p.overuse)
+		default:
+			daily = addAligned(daily, p.daily(seatHistoryDays))
+		}
 	}
-	return p.daily(seatHistoryDays)
+	return daily
 }
 
 // addAligned adds two series that end with the same interval.

@@ -50,6 +50,7 @@ type itemPast struct {
 
 	ever                           quota.Use // includes the uses that older releases did not date
 	counted, notReported, rejected byDay     // of scans and pages
+	ranOut                         byDay     // likewise: the refusals for lack of quota
 	peaks                          byDay     // of other items
 	overuse                        []uint64  // of items that count by slot; see [Reader.overuse]
 }
@@ -67,6 +68,7 @@ func (r *Reader) past(i *catalog.Item, first uint32) *itemPast {
 	first = min(first, r.today()-forecast.DaysMax)
 	p.ever = r.useEver(i)
 	p.counted = r.daysOfTotal(i, engine.Uses, first, func() uint64 { return r.useEver(i).Counted })
+	p.ranOut = r.ranOut(i, p.counted.first)
 	if p.ever.NotReported > 0 {
 		p.notReported = r.daysOfTotal(i, engine.NotReported, first, func() uint64 { return r.useEver(i).NotReported })
 	}
@@ -74,6 +76,20 @@ func (r *Reader) past(i *catalog.Item, first uint32) *itemPast {
 		p.rejected = r.daysOfTotal(i, engine.Rejected, 0, func() uint64 { return r.useEver(i).Rejected })
 	}
 	return p
+}
+
+// ranOut reads an item's refusals from a day on. It leaves out the months in which only caps and reserves refused.
+func (r *Reader) ranOut(i *catalog.Item, first uint32) byDay {
+	first = min(first, r.today())
+	d := byDay{first, r.noRoom(engine.Scope{Item: i.Ordinal}, engine.ItemDenials, engine.Day, first, r.today())}
+	r.Do(func(c *engine.Core) {
+		for at, n := range d.values {
+			if n > 0 && c.Shortages(i.Ordinal, engine.DayPeriod(first+uint32(at)).Start(), 1).OverQuota == 0 {
+				d.values[at] = 0
+			}
+		}
+	})
+	return d
 }
 
 func (r *Reader) useEver(i *catalog.Item) (use quota.Use) {

@@ -125,7 +125,7 @@ func (o *Options) seatWorth() int64 {
 	return worth
 }
 
-func shortSeat(way license.ChargeWay) bool { return way.BySlot() || way == license.Server }
+func shortSeat(way license.ChargeWay) bool { return way.Leased() }
 
 // heldSeats finds the short seats that the directory and its twins hold now, by their numbers. It is nil if the
 // directory has another grant, which may be this application's.

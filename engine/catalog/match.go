@@ -172,7 +172,7 @@ func (i *Item) hasModules(wanted [][]byte) bool {
 
 // TakesSeats says whether a device that holds a seat on the item stays there.
 func (i *Item) TakesSeats() bool {
-	return i.ChargeWay.Period() > 0 || i.ChargeWay == license.Server || i.ChargeWay.BySlot()
+	return i.ChargeWay.Period() > 0 || i.ChargeWay.Leased()
 }
 
 // registrable reduces a host name to the domain that is licensed as one: the

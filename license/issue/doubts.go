@@ -44,7 +44,7 @@ func permitsNothing(it license.Item, at int64) string {
 // idleTerms are the terms that a file may have, and that do nothing in this item [ACT-5].
 func idleTerms(it license.Item, namesOffline bool) (doubts []string) {
 	way, usual := it.ChargeWay, license.NewItem(it.ChargeWay)
-	leased := way == license.Server || way.BySlot()
+	leased := way.Leased()
 	grants := "its grants last at most " + license.FormatDuration(it.GrantSeconds())
 	for _, term := range []struct {
 		field  string

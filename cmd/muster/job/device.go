@@ -40,7 +40,7 @@ const (
 )
 
 // seatPerJob says whether each job takes a seat of its own, and gives it back [SEAT-5].
-func seatPerJob(way license.ChargeWay) bool { return way.BySlot() || way == license.Server }
+func seatPerJob(way license.ChargeWay) bool { return way.Leased() }
 
 // holdsJobSeat says whether a device has a seat that a job has to give back.
 func holdsJobSeat(s *spool.Spool) bool {

@@ -2,8 +2,8 @@
 //
 // Both are applications of client/spool, and need only a license key. A job is a program under "muster run", with all
 // its children. On floating and server items, each job is a device of its own, so that it takes a seat of its own. Its
-// directory comes from a pool, and later jobs use it again. On all other items, the jobs of a machine are the device
-// that SDKs use there, and release nothing [SEAT-5].
+// directory comes from a pool, and later jobs of the same user use it again. On all other items, the jobs of a machine
+// are the device that SDKs use there, and release nothing [SEAT-5].
 //
 // # Files
 //

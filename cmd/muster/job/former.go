@@ -24,7 +24,7 @@ func markChecked(dir string) { _ = writeFile(dir+checkedSuffix, nil) }
 
 // formerNames lists the directories that may hold a device seat or credit.
 func (p pool) formerNames() (names []string) {
-	for _, name := range p.numbered("") {
+	for _, name := range p.numbered("", "") {
 		if !exists(p.path(name) + checkedSuffix) {
 			names = append(names, name)
 		}

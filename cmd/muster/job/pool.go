@@ -1,12 +1,15 @@
 package job
 
 import (
+	"crypto/sha256"
+	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strconv"
 	"strings"
 
@@ -14,11 +17,13 @@ import (
 	"muster/client/spool"
 	"muster/internal/files"
 	"muster/internal/machine"
+	"muster/protocol"
 )
 
-// pool is the folder of a product's jobs. It has as many entries as jobs ever ran or waited at once.
+// pool is the folder of a product's jobs. Each user has as many entries as their jobs ever ran or waited at once.
 //
 //	1/ 2/ …        the device of a job with a seat of its own, see client/spool
+//	1-5f0c…/       the same for the jobs of one --user, by a digest of the name: a device never passes to another user
 //	1.lock         held while a job has the entry
 //	1.use          the job's [record]. It stays until the seat was given back
 //	1.checked      the directory has no device seat or credit, see former.go
@@ -70,10 +75,10 @@ func (p pool) lock(name string) (*entry, error) {
 	return &entry{p.path(name), lock}, nil
 }
 
-// lockNumbered locks the first free entry with a prefix.
-func (p pool) lockNumbered(prefix string) (*entry, error) {
+// lockNumbered locks the first free entry with a number between a prefix and a suffix.
+func (p pool) lockNumbered(prefix, suffix string) (*entry, error) {
 	for n := 1; ; n++ {
-		e, err := p.lock(prefix + strconv.Itoa(n))
+		e, err := p.lock(prefix + strconv.Itoa(n) + suffix)
 		if err == nil {
 			return e, nil
 		}
@@ -83,33 +88,46 @@ func (p pool) lockNumbered(prefix string) (*entry, error) {
 	}
 }
 
-// takeOwn locks an entry with a directory. It prefers an abandoned one, whose seat the job then takes over.
-func (p pool) takeOwn() (*entry, error) {
-	if e := p.abandoned(); e != nil {
+// userSuffix ends the names of a user's directories.
+func userSuffix(user string) string {
+	if user == "" {
+		return ""
+	}
+	digest := sha256.Sum256([]byte(protocol.UserName(user)))
+	return "-" + hex.EncodeToString(digest[:8])
+}
+
+// takeOwn locks an entry with a directory of a user. It prefers an abandoned one, whose seat the job then takes over.
+func (p pool) takeOwn(user string) (*entry, error) {
+	suffix := userSuffix(user)
+	if e := p.abandoned(suffix); e != nil {
 		return e, nil
 	}
-	e, err := p.lockNumbered("")
-	if err == nil && !exists(e.path) {
+	e, err := p.lockNumbered("", suffix)
+	if err == nil && suffix == "" && !exists(e.path) {
 		markChecked(e.path)
 	}
 	return e, err
 }
 
-// numbered lists the entries with a directory of their own that have a file with a suffix.
-func (p pool) numbered(suffix string) (names []string) {
+// anyUser is a pattern for the results of userSuffix.
+const anyUser = `(-[0-9a-f]+)?`
+
+// numbered lists the entries with a directory of their own that have a file with a suffix. user is a pattern.
+func (p pool) numbered(user, suffix string) (names []string) {
 	all, _ := files.OS{}.List(string(p))
+	entry := regexp.MustCompile(`^\d+` + user + `$`)
 	for _, file := range all {
-		name, has := strings.CutSuffix(file, suffix)
-		if _, err := strconv.Atoi(name); has && err == nil {
+		if name, has := strings.CutSuffix(file, suffix); has && entry.MatchString(name) {
 			names = append(names, name)
 		}
 	}
 	return names
 }
 
-// abandoned locks an abandoned directory; nil if there is none.
-func (p pool) abandoned() *entry {
-	for _, name := range p.numbered(useSuffix) {
+// abandoned locks an abandoned directory of the users that match a pattern; nil if there is none.
+func (p pool) abandoned(user string) *entry {
+	for _, name := range p.numbered(user, useSuffix) {
 		e, err := p.lock(name)
 		if err != nil {
 			continue

@@ -55,11 +55,11 @@ func (r *request) takeSeat(ctx context.Context, d device, wait time.Duration) (*
 func (s *seat) lockEntry() (err error) {
 	switch s.device.kind {
 	case ownDevice:
-		s.entry, err = s.pool.takeOwn()
+		s.entry, err = s.pool.takeOwn(s.device.user)
 	case borrowedDevice:
 		s.entry, err = s.pool.lock("borrowed")
 	default:
-		s.entry, err = s.pool.lockNumbered("shared-")
+		s.entry, err = s.pool.lockNumbered("shared-", "")
 	}
 	return err
 }
@@ -99,6 +99,10 @@ func (s *seat) await(ctx context.Context, most time.Duration) error {
 	}}
 	isNew := s.spool.Grant() == nil
 	err := s.checkIn(ctx, wait)
+	if most == 0 && noRoom(err) && s.device.kind == ownDevice && s.reap(ctx) { // another user's job was killed
+		s.reapAll(ctx)
+		err = s.checkIn(ctx, wait)
+	}
 	if err != nil && (refused(err) || !s.spool.Valid()) {
 		return markUnanswered(err)
 	}
@@ -167,7 +171,7 @@ func (s *seat) reapAll(ctx context.Context) {
 
 // reap gives back the seat of one abandoned directory, and says whether it did.
 func (s *seat) reap(ctx context.Context) (done bool) {
-	e := s.pool.abandoned()
+	e := s.pool.abandoned(anyUser)
 	if e == nil {
 		return false
 	}

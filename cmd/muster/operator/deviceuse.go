@@ -34,12 +34,16 @@ func (a *connection) deviceUseCommand() *cobra.Command {
 	f.String("item", "", "only this item, LicenseId/ItemId")
 	f.String("sort", "", "the highest first: uses, held, waited, refusals or disputed (default: uses)")
 	f.Uint64("limit", 0, "maximum number of rows (default: all)")
+	f.String("rows", "", "with a UUID: only months, or only days (default: both; in a spreadsheet, months)")
 	f.String("format", "", formats)
 	return cmd
 }
 
 func (s *session) deviceUsePath(args []string) (string, error) {
-	query := remote.Query(s.cmd.Flags(), append([]string{"format"}, deviceUseFilters...)...)
+	query := remote.Query(s.cmd.Flags(), append([]string{"format", "rows"}, deviceUseFilters...)...)
+	if len(args) == 0 && s.cmd.Flags().Changed("rows") {
+		return "", remote.Usage("--rows is for one device: add its UUID, or choose a day or month with --period")
+	}
 	if len(args) == 0 {
 		return remote.Path("device-use") + query, nil
 	}
@@ -70,6 +74,9 @@ func showDeviceUse(t *table, use *admin.UseByDevice) {
 	}
 	if !known {
 		t.line("%s", use.Incomplete)
+	}
+	if at := slices.IndexFunc(use.Devices, func(d admin.DeviceUse) bool { return d.Note != "" }); at >= 0 {
+		t.line("%s", use.Devices[at].Note)
 	}
 }
 

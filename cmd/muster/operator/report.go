@@ -2,6 +2,7 @@ package operator
 
 import (
 	"cmp"
+	"fmt"
 	"net/http"
 	"strings"
 
@@ -10,6 +11,7 @@ import (
 	"muster/admin"
 	"muster/internal/itemwords"
 	"muster/internal/remote"
+	"muster/internal/words"
 )
 
 // reportCommand prints what was used in a period, and what follows from it [PLAN-4].
@@ -89,13 +91,17 @@ func showReportNotes(t *table, i *admin.ItemReport) {
 		t.line("%s: %s: %s", i.Item, cmp.Or(i.Description, i.Product), i.UsedText)
 	}
 	if i.Needed > 0 {
-		t.line("%s: up to %d were needed at a time", i.Item, i.Needed)
+		t.line("%s: %s", i.Item, i.NeededText())
 	}
 	if i.Revised {
 		t.line("%s: the license was revised after the period began; the quota is the current one", i.Item)
 	}
 	for _, p := range i.Projects {
-		t.line("%s: project %s: %s", i.Item, p.Name, p.UsedText)
+		held := ""
+		if p.HeldSeconds > 0 {
+			held = fmt.Sprintf("; seats held for %s, %s of the seat time", words.Hours(p.HeldSeconds), p.ShareText())
+		}
+		t.line("%s: project %s: %s%s", i.Item, p.Name, p.UsedText, held)
 	}
 	if i.NotReported > 0 {
 		t.line("%s: %d of the uses were set aside and not reported", i.Item, i.NotReported)
@@ -104,7 +110,7 @@ func showReportNotes(t *table, i *admin.ItemReport) {
 		t.line("%s: %d more were reported and rejected", i.Item, i.Rejected)
 	}
 	if i.Suggested > 0 {
-		t.line("%s: suggested quota %d", i.Item, i.Suggested)
+		t.line("%s: suggested quota %d%s", i.Item, i.Suggested, i.SuggestedKind.Suffix())
 	}
 	if !i.Known("suggested") {
 		t.line("%s: the suggested quota is %s", i.Item, admin.NotKnown)

@@ -179,3 +179,23 @@ func TestRunWaitsForServer(t *testing.T) { // [WAIT-1]
 	fresh.wantEnd(t, "exit status 0")
 	named.wantEnd(t, "exit status 0")
 }
+
+// Each user keeps their own devices, and gets the seat of another user's killed job without waiting.
+func TestJobDeviceNeverPassesToAnotherUser(t *testing.T) { // [STAT-6]
+	t.Parallel()
+	w := newWorld(t)
+	h := newJobHost(t, w.importItems(floatingSeats("1")))
+	key, _ := license.ParseLicenseKey(h.key)
+	h.ends(0, "device labels", "muster project edit "+key.ProjectID+" --device-labels --data "+w.config.Data)
+	j := h.start("muster run --user Anna " + waitingProgram)
+	j.pid()
+	_ = j.Process.Kill()
+	j.in.Close()
+	j.wantEnd(t, "signal: killed")
+	for _, user := range []string{"bob", "anna", "bob"} {
+		h.ends(0, "", "muster run --wait 0s --user "+user+" muster use")
+	}
+	h.wantUsed(0)
+	h.ends(0, "anna bob .", "muster device use --format csv --data "+w.config.Data+
+		` | sed 1d | cut -d, -f3 | cut -d@ -f1 | tr A-Z a-z | sort | tr '\n' ' '; echo .`)
+}

@@ -134,7 +134,7 @@ var arrows = map[string][]string{
 	"activation/hosts":         {"activation/store", "internal/outbound", "internal/web", "license"},
 	"activation/hostedtest":    {"activation", "activation/api", "activation/signer", "admin", "engine/decider", "internal/freeport", "internal/machine", "internal/remote", "license", "license/issue", "server", "server/replica"},
 	"activation/outbox":        {"activation/store", "internal/chain", "internal/outbound", "internal/problems"},
-	"activation/outlook":       {"internal/forecast", "license", "license/ledger"},
+	"activation/outlook":       {"internal/forecast", "internal/quota", "license", "license/ledger"},
 	"activation/portal":        {"activation/access", "activation/api", "activation/outbox", "activation/outlook", "activation/signer", "internal/chain", "internal/input", "internal/accounts/forms", "internal/outbound", "internal/web", "internal/web/pages", "license", "license/issue", "internal/itemwords", "internal/web/help"},
 	"activation/hostsync":      {"activation/hosts", "activation/outbox", "activation/sale", "activation/signer", "activation/store", "internal/notices", "internal/web", "license"},
 	"activation/sale":          {"internal/pasted", "activation/hosts", "activation/outbox", "activation/signer", "activation/store", "internal/accounts", "internal/chain", "internal/code", "internal/input", "internal/itemwords", "internal/outbound", "internal/problems", "internal/web", "license", "license/issue", "license/ledger"},
