@@ -209,11 +209,11 @@ func TestUseBeyondTheLimits(t *testing.T) { // [STAT-6]
 	b.scanner(project, 4).use(5)
 	b.Time = b.Time.Add(time.Minute)
 	all[0].use(7)
-	b.tableHas("device-use?period=2026-11", "others,,S/a,,15,not known")
+	b.tableHas("device-use?period=2026-11", "others,,S/a,,22,not known")
 	all[0].rejectUse(UseToReject{From: b.Time})
 	all[1].rejectUse(UseToReject{From: b.Time.AddDate(0, 0, -1)})
 	all[3].rejectUse(UseToReject{From: b.Time.AddDate(0, 0, -1)})
-	b.wantUse("2026-11", 20, 5)
+	b.wantUse("2026-11", 13, 12) // the full day can't tell that the 7 were among the others
 
 	b.Time = b.Time.AddDate(0, 1, 0)
 	b.scanner(project, 5).use(9)

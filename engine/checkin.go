@@ -232,7 +232,9 @@ func (c *Core) seatDevice(d *Decision, p *catalog.Project, m match, row uint32, 
 	e.apply(c)
 	c.shares.touch(c.shares.items[m.item.Ordinal])
 	c.tally.add(p.Ordinal, protocol.OK)
-	c.bookHeld(&d.Request.UUID, m.item)
+	if !c.counting.dayFull {
+		c.bookHeld(&d.Request.UUID, m.item)
+	}
 	c.raisePeaks(m.item, uint32(st.project))
 	return st
 }

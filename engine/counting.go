@@ -45,14 +45,17 @@ func horizonOf(p UsePeriod) uint8 {
 // counting is what the current batch counts.
 type counting struct {
 	active, byDevice bool
-	unused           bool        // no device had asked before the batch
-	began            atomic.Bool // see [Core.NeedsNewFormat]
+	// Today has all its rows. Reports and renewals then skip their devices, which keeps a large server fast.
+	dayFull bool
+	unused  bool        // no device had asked before the batch
+	began   atomic.Bool // see [Core.NeedsNewFormat]
 }
 
 func (c *Core) beginCounting() {
 	n := &c.counting
 	n.active, n.unused = c.Agreed() >= CountingSince, c.detailTable.Rows() == 0
 	n.byDevice = n.active && c.CountsUseByDevice()
+	n.dayFull = c.uses.isFull(DayPeriod(c.day()))
 }
 
 // markCounting notes when the counting begins or resumes, in a batch that has effects anyway.
@@ -210,7 +213,7 @@ func (c *Core) UseGapIn(p UsePeriod) UseGap {
 		return UseExpired
 	case p.Start() < c.UseCountedFrom():
 		return UseBeganLater
-	case c.uses.rowsOf(p, servedGroup) >= c.uses.limits[servedGroup]:
+	case c.uses.isFull(p):
 		return UsePeriodFull
 	case c.uses.rowsOf(p, refusedGroup) >= c.uses.limits[refusedGroup]:
 		return UseTooManyRefused

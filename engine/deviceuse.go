@@ -18,9 +18,6 @@ func useKeyOf(uuid *[16]byte, project, item uint32) useKey {
 
 // newUseRow gives a key a row in a period. It returns noRow if the period is full or expired.
 func (c *Core) newUseRow(p *periodRows, k *useKey) uint32 {
-	if p.groups[servedGroup].rows >= c.uses.limits[servedGroup] { // spares large servers the search for the client
-		return noRow
-	}
 	e := useRowEffect{key: *k, owner: usePageOwner{p.period, servedGroup}}
 	if _, served := c.client(&k.uuid); !served {
 		e.owner.group = refusedGroup

@@ -49,7 +49,8 @@ func (c *Core) newRejection(w Withdrawal, item *catalog.Item, project uint32) *r
 		d := &r.days[i]
 		d.number = first + uint32(i)
 		d.ofItem, d.device = quota.Above(sumAt(uses, i), sumAt(rejected, i)), c.useOn(r.key, d.number)
-		d.known = d.device.project != 0 || c.UseGapIn(DayPeriod(d.number)).HasAllServed()
+		d.known = d.device.project != 0 && !c.uses.isFull(DayPeriod(d.number)) ||
+			c.UseGapIn(DayPeriod(d.number)).HasAllServed()
 	}
 	return r
 }
@@ -128,8 +129,9 @@ func (r *rejection) rejectRecords(arrival int) (kept uint64) {
 // Otherwise its first day gives as many as it has, then the following days do, and then the earlier ones.
 func (r *rejection) rejectRecord(arrival int, rec *record, at uint32) {
 	n := r.countedOf(rec)
-	uses := undatedUses{r, n, r.core.countedByDevice(int64(rec.time))}
 	first := min(max(int(rec.slot/slotsPerDay)-int(r.days[0].number), 0), rejectableDays-1)
+	lateOnFullDay := first < arrival && r.core.uses.isFull(DayPeriod(r.days[arrival].number))
+	uses := undatedUses{r, n, r.core.countedByDevice(int64(rec.time)) && !lateOnFullDay}
 	for i := first; i < arrival && uses.byDevice; i++ {
 		uses.take(i, r.days[i].late())
 	}

@@ -209,7 +209,7 @@ func (c *Core) countReport(d *Decision, at place, st *seat) (*catalog.Item, uint
 		c.count(counterKey{item: r.Item}, valueUndated, undated)
 	}
 	c.countDays(at, st, &r.UUID, r.Lines)
-	if c.counting.byDevice {
+	if c.counting.byDevice && !c.counting.dayFull {
 		c.countReported(r.Stream, useKeyOf(&r.UUID, project, r.Item), r.Lines)
 	}
 	if item != nil && item.ChargeWay.BySlot() {

@@ -228,6 +228,8 @@ func (x *useIndex) rowsOf(period UsePeriod, group useGroup) uint32 {
 	return 0
 }
 
+func (x *useIndex) isFull(p UsePeriod) bool { return x.rowsOf(p, servedGroup) >= x.limits[servedGroup] }
+
 // limit is the fuller group of this month's rows.
 func (x *useIndex) limit() Limit {
 	of := func(g useGroup) Limit {

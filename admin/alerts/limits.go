@@ -22,7 +22,7 @@ var limits = map[string]struct{ title, advice string }{
 		"At the limit, single records are kept for less than 35 days, denials the longest. " +
 			"Raise the setting records-max."},
 	"device_use": {"rows of this month's use by device",
-		"At the limit, further devices are shown together as others; quotas are still enforced. " +
+		"At the limit, further use is shown together as others; quotas are still enforced. " +
 			"If you don't need these numbers, run: muster device count-use off."},
 	"items":    {"items", "At the limit, license files with new items are refused." + secondServer},
 	"projects": {"projects", "At the limit, no project can be created." + secondServer},

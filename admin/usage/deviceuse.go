@@ -284,7 +284,8 @@ func useGapText(c *engine.Core, p engine.UsePeriod) string {
 	case engine.UseBeganLater:
 		return "use by device is not known before " + minuteText(c.UseCountedFrom())
 	case engine.UsePeriodFull:
-		return fmt.Sprintf("%s has reached the limit of %s rows", periodName(p), words.Number(c.UseRowsMax()))
+		return fmt.Sprintf("%s has reached the limit of %s rows, so others may include use of the listed devices",
+			periodName(p), words.Number(c.UseRowsMax()))
 	case engine.UseTooManyRefused:
 		return periodName(p) + " has too many refused devices to list them all; served devices are complete"
 	}
