@@ -91,9 +91,10 @@ type ItemReport struct {
 
 	suggested, needed *peak // where these numbers are peaks, until they have their kinds
 
-	overQuota   int  // devices among Refused for which the quota was too small
-	runsOut     bool // the forecast ends before the license does
-	paceUnknown bool // the daily counts include rejected uses that have no date
+	overQuota   int    // devices among Refused for which the quota was too small
+	countedOn   string // in the total of a supply: names the other item that has the refusals
+	runsOut     bool   // the forecast ends before the license does
+	paceUnknown bool   // the daily counts include rejected uses that have no date
 }
 
 // UsedBefore is Before, 0 if it is missing.

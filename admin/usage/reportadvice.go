@@ -114,6 +114,9 @@ func (a *adviser) total(s *catalog.Supply) *ItemReport {
 		case a.servesDevicesOf(s.Lead, i):
 			total.Suggested += row.Suggested
 			total.Needed = max(total.Needed, row.Needed)
+			if row.Refused > total.Refused {
+				total.countedOn = " here or on item " + row.Item
+			}
 			total.Refused, total.overQuota = max(total.Refused, row.Refused), max(total.overQuota, row.overQuota)
 		default: // its shortage is advised in its own row
 			total.Suggested += min(row.Suggested, i.Quota)
@@ -153,15 +156,15 @@ func (r *ItemReport) shortage(s *catalog.Supply, h horizon, now time.Time) strin
 	case metered && unused == 0:
 		return "it is used up: ask the vendor for a larger quota"
 	case metered && r.overQuota > 0:
-		return "the quota was used up for " + r.devices(r.overQuota) + ": ask the vendor for a larger quota"
+		return "the quota was used up for " + r.devices(r.overQuota) + r.countedOn + ": ask the vendor for a larger quota"
 	case r.overQuota > 0:
-		return r.devices(r.overQuota) + " found no room: " + freeOrOrder
+		return r.devices(r.overQuota) + " found no room" + r.countedOn + ": " + freeOrOrder
 	case metered && r.Every == "" && r.Outlook == "" && float64(r.Suggested)*yearsLeft > float64(unused):
 		return "at the pace of the first weeks, the quota will be used up before the license ends: plan to order more"
 	case r.runsOut:
 		return "order more before it is used up"
 	case r.Refused > 0:
-		return "a project's cap or reserve refused " + r.devices(r.Refused) + ": check the shares"
+		return "a project's cap or reserve refused " + r.devices(r.Refused) + r.countedOn + ": check the shares"
 	case r.Known("used") && itemwords.HasBudget(&i.Item) && r.Used > i.Quota:
 		return "up to " + words.Number(r.Used) + " were in use at a time: " +
 			"the overuse budget covers what is above the quota; see how much is left"

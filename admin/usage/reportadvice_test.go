@@ -74,7 +74,7 @@ func TestShortageOfASupplyIsAdvisedOnce(t *testing.T) { // [STAT-8]
 	s.buy("M", seats)
 	s.work(5)
 	wantEqual(t, "the first item", s.row("term", "L").Advice, "see item M/a, which serves the same devices")
-	wantEqual(t, "the lead", s.row("term", "M").Advice, "1 device found no room: "+freeOrOrder)
+	wantEqual(t, "the lead", s.row("term", "M").Advice, "1 device found no room here or on item L/a: "+freeOrOrder)
 }
 
 func TestLeadIsAdvisedByTheItemsThatAReportLeavesOut(t *testing.T) { // [STAT-8]
@@ -110,7 +110,7 @@ func TestNoSecondOrderAfterTheAdviceWasFollowed(t *testing.T) { // [STAT-8]
 	for name, c := range map[string]struct{ id, terms, want string }{
 		"a larger revision":       {"L", "Quota: 5", "nothing to do"},
 		"a second purchase":       {"M", "Quota: 3", "nothing to do"},
-		"a purchase is too small": {"M", "Quota: 2", "3 devices found no room: " + freeOrOrder},
+		"a purchase is too small": {"M", "Quota: 2", "3 devices found no room here or on item L/a: " + freeOrOrder},
 	} {
 		s := newSite(t)
 		s.buy("L", floating)
