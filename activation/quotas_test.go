@@ -87,7 +87,7 @@ func TestRenewalDraft(t *testing.T) {
 		t.Fatalf("%+v; the page:\n%s", usage, page)
 	}
 	for _, u := range usage.Usage {
-		if button := "with " + words.Number(u.Renewal) + ` until <span class="nowrap">` + words.Date(u.RenewedUntil); !strings.Contains(page, button) {
+		if button := "with " + u.RenewalKind.Of(u.Renewal) + ` until <span class="nowrap">` + words.Date(u.RenewedUntil); !strings.Contains(page, button) {
 			t.Errorf("the page lacks %q:\n%s", button, page)
 		}
 	}

@@ -111,8 +111,8 @@ func replaySeatAdvice(t *testing.T, seed uint64) forecast.Kind {
 
 func TestSeatAdviceSurvivesItsReplay(t *testing.T) { // [STAT-7]
 	for seed, want := range map[uint64]forecast.Kind{
-		0: forecast.AtLeast, 11: forecast.Exact, 23: forecast.AtMost, 5: forecast.Estimate, 8: forecast.Estimate,
-		40: forecast.AtLeast,
+		0: forecast.AtLeast, 12: forecast.Exact, 25: forecast.AtMost, 9: forecast.AtMost, 5: forecast.Estimate, 8: forecast.Estimate,
+		44: forecast.AtLeast,
 	} {
 		if got := replaySeatAdvice(t, seed); got != want {
 			t.Errorf("%s: the advice is %q, want %q", newSeatSite(seed).name, got, want)
@@ -123,7 +123,7 @@ func TestSeatAdviceSurvivesItsReplay(t *testing.T) { // [STAT-7]
 func TestSeatAdviceOfManySites(t *testing.T) { // [STAT-7]
 	proof.Long(t)
 	kinds := map[forecast.Kind]int{}
-	for seed := range uint64(210) {
+	for seed := range uint64(231) {
 		kinds[replaySeatAdvice(t, seed)]++
 	}
 	t.Log(kinds)

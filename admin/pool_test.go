@@ -87,23 +87,32 @@ func TestReleaseOfASupersededSeat(t *testing.T) { // [STAT-7]
 
 func TestNumbersAfterAWrongClock(t *testing.T) { // [STAT-5]
 	b := newBed(t)
-	project := b.purchase("L", "", floatingSeats(1))
-	a := b.application(project, 1, "CAD")
+	terms := floatingSeats(32)
+	terms["ChargeWay"], terms["Deployment"] = "concurrent-instance", "server"
+	project := b.purchase("L", "", terms)
+	application := func(n int) *application {
+		a := b.application(project, n, "CAD")
+		a.asks.Deployment, a.asks.Instances = []byte("server"), 32
+		return a
+	}
+	a := application(1)
 	a.checkIn(0)
 	right := b.Time.Add(time.Minute)
 	b.Time = right
 	a.send(protocol.KindRelease, nil)
 
 	b.Time = right.AddDate(0, 0, 3)
-	b.work(project, 1, 4)
+	for n := range 4 {
+		application(2 + n).checkIn(0)
+	}
 	if err := b.Do(t.Context(), func(c *engine.Core) error { return c.SetBack(right.UnixNano()) }); err != nil {
 		t.Fatal(err)
 	}
 	b.Time = right.Add(2 * time.Hour)
 	a.checkIn(0)
-	b.wantNeeded("L/a", 1)
-	if got := answerOf[UseByDevice](b, "device-use").Total.HeldSeconds; got != 60 {
-		t.Errorf("the seat was held for %d seconds, want 60", got)
+	b.wantNeeded("L/a", 32)
+	if got := answerOf[UseByDevice](b, "device-use").Total.HeldSeconds; got != 32*60 {
+		t.Errorf("the seats were held for %d seconds, want %d", got, 32*60)
 	}
 }
 

@@ -61,6 +61,13 @@ var workloads = []struct {
 		}
 		return runs
 	}},
+	{"agents that also run long jobs", false, func(r *rand.Rand, seats int) []run {
+		runs := behind(arrivals(r, seats, 0, 2000, 2500, 86400), arrivals(r, seats, 1800, 60, 120, 86400))
+		for _, x := range runs[seats:] {
+			runs = append(runs, run{device: x.device, start: 9*3600 + r.IntN(7200), length: 3600, patience: 86400})
+		}
+		return runs
+	}},
 	{"an office", false, func(r *rand.Rand, seats int) []run {
 		return arrivals(r, 5*seats, 12000, 200, 4000, 86400)
 	}},

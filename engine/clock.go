@@ -36,6 +36,7 @@ func (c *Core) SetBack(to int64) error {
 	}
 	c.reviveShortened(to / 1e9)
 	if c.counting.began.Load() {
+		c.reweighBookedTime(-1) // the next effect takes the rest back
 		c.write(&useSetBackEffect{c.second, uint32(to / 1e9)})
 	}
 	c.body = e.append(c.body)

@@ -293,6 +293,7 @@ func (c *Core) Begin(wall int64, buffer []byte) {
 	c.closeMinute()
 	c.followPeriods()
 	if c.leading {
+		c.upgradeSeatTime()
 		c.upgradeHistory()
 		c.sweepQueues()
 	}

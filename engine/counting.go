@@ -5,7 +5,6 @@ import (
 	"sync/atomic"
 
 	"muster/engine/catalog"
-	"muster/license"
 )
 
 // Since when demand, refusals and use by device are counted [STAT-5]. Older releases count none of them, so a cluster
@@ -32,7 +31,7 @@ const (
 // Values of useUpgradeKey, in unix seconds.
 const (
 	useResumedAt  = iota // after usePausedAt
-	instancesFrom        // until then, release 1.2 has booked seat time without instances; 0: not looked up yet
+	instancesFrom        // until then, release 1.2 has booked seat time without instances; 0: it still does
 )
 
 func horizonOf(p UsePeriod) uint8 {
@@ -45,7 +44,7 @@ func horizonOf(p UsePeriod) uint8 {
 // counting is what the current batch counts.
 type counting struct {
 	active, byDevice bool
-	// Today has all its rows. Reports and renewals then skip their devices, which keeps a large server fast.
+	// Today and its month have all their rows. Reports and renewals then skip their devices, for speed.
 	dayFull bool
 	unused  bool        // no device had asked before the batch
 	began   atomic.Bool // see [Core.NeedsNewFormat]
@@ -55,7 +54,7 @@ func (c *Core) beginCounting() {
 	n := &c.counting
 	n.active, n.unused = c.Agreed() >= CountingSince, c.detailTable.Rows() == 0
 	n.byDevice = n.active && c.CountsUseByDevice()
-	n.dayFull = c.uses.isFull(DayPeriod(c.day()))
+	n.dayFull = c.uses.isFull(DayPeriod(c.day())) && c.uses.isFull(MonthPeriod(c.day()))
 }
 
 // markCounting notes when the counting begins or resumes, in a batch that has effects anyway.
@@ -70,34 +69,30 @@ func (c *Core) markCounting() {
 	}
 	if marks[countingFrom] == 0 {
 		x.setMark(countingKey, countingFrom, from)
+		x.setMark(useUpgradeKey, instancesFrom, 1)
 		n.began.Store(true)
 	}
 	if n.byDevice && marks[useFrom] == 0 {
 		x.setMark(countingKey, useFrom, from)
 	}
-	upgrade := x.valuesOf(useUpgradeKey)
-	if marks[usePausedAt] > upgrade[useResumedAt] {
+	if marks[usePausedAt] > x.value(useUpgradeKey, useResumedAt) {
 		x.setMark(useUpgradeKey, useResumedAt, c.second)
-	}
-	switch {
-	case upgrade[instancesFrom] != 0:
-	case n.unused:
-		x.setMark(useUpgradeKey, instancesFrom, 1)
-	default:
-		x.setMark(useUpgradeKey, instancesFrom, max(1, c.lastInstancesBooked()))
 	}
 }
 
-// lastInstancesBooked is the unix second until which seat time of items with instances is booked.
-func (c *Core) lastInstancesBooked() (until uint32) {
-	for n := range c.useTable.Rows() {
-		r := c.useRow(n)
-		if item := c.catalog.ItemAt(uint32(r.item)); item != nil && item.ChargeWay == license.ConcurrentInstance {
-			until = max(until, r.heldUntil)
-		}
+// upgradeSeatTime begins to count instances in a state of release 1.2.
+func (c *Core) upgradeSeatTime() {
+	if !c.counting.active || !c.hasCounted() || c.countsInstances() {
+		return
 	}
-	return until
+	from := uint32(1)
+	if c.reweighBookedTime(1) {
+		from = c.second
+	}
+	c.counters.setMark(useUpgradeKey, instancesFrom, from)
 }
+
+func (c *Core) countsInstances() bool { return c.counters.value(useUpgradeKey, instancesFrom) != 0 }
 
 // InstancesFrom is the unix second from which seat time counts for each instance.
 func (c *Core) InstancesFrom() int64 {

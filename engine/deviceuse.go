@@ -169,6 +169,23 @@ func (c *Core) bookHeldIn(p *periodRows, k *useKey, end, instances int64) (more 
 	return max(until, booked) == next
 }
 
+// reweighBookedTime adds the further instances to the time that is booked in advance, or with the sign -1 takes them
+// away. It reports whether an item with instances has any seat time.
+func (c *Core) reweighBookedTime(sign int64) (found bool) {
+	for n := range c.useTable.Rows() {
+		r := c.useRow(n)
+		if item := c.catalog.ItemAt(uint32(r.item)); item == nil || item.ChargeWay != license.ConcurrentInstance {
+			continue
+		}
+		found = found || r.held > 0
+		if ahead := int64(r.heldUntil) - max(c.now, c.uses.owner(n/table.RowsPerPage).period.Start()); ahead > 0 {
+			further := c.instancesOf(&r.uuid, uint32(r.item)) - 1
+			c.write(&heldEffect{n, plus(r.held, sign*ahead*further), r.heldUntil})
+		}
+	}
+	return found
+}
+
 // useOn is a device's row of a day, empty if it has none.
 func (c *Core) useOn(k useKey, day uint32) useRow {
 	if p := c.uses.periods[DayPeriod(day)]; p != nil && !p.period.expired(c.day()) {
@@ -188,6 +205,7 @@ type DeviceUse struct {
 	HeldSeconds, WaitedSeconds uint64
 	Refusals                   uint64
 	Instances                  uint64 // of the device's latest seat; HeldSeconds counts each
+	HeldUntil                  int64  // the unix second at which the last of HeldSeconds ended
 }
 
 // useScanPages is how many pages a step reads: some tens of microseconds.
@@ -203,7 +221,7 @@ func (c *Core) DeviceUses(period UsePeriod, only *[16]byte, from int) (list []De
 	for _, page := range p.pages[from:next] {
 		for n := range c.uses.rowsIn(page) {
 			if r := c.useRow(page*table.RowsPerPage + n); only == nil || r.uuid == *only {
-				list = append(list, r.view(passed, c.instancesOf(&r.uuid, uint32(r.item))))
+				list = append(list, c.viewUse(r, passed))
 			}
 		}
 	}
@@ -244,10 +262,15 @@ func (r *useRow) heldAt(second, instances int64) uint32 {
 	return plus(r.held, min(0, second-int64(r.heldUntil))*instances)
 }
 
-func (r *useRow) view(second, instances int64) DeviceUse {
+func (c *Core) viewUse(r *useRow, second int64) DeviceUse {
+	instances := int64(1)
+	if c.countsInstances() {
+		instances = c.instancesOf(&r.uuid, uint32(r.item))
+	}
 	return DeviceUse{
 		UUID: r.uuid, Scope: Scope{uint32(r.project), uint32(r.item)},
 		Uses: r.reported + uint64(r.booked), Disputed: r.disputed, Refusals: uint64(r.refusals),
-		HeldSeconds: uint64(r.heldAt(second, instances)), WaitedSeconds: uint64(r.waited), Instances: uint64(instances),
+		HeldSeconds: uint64(r.heldAt(second, instances)), WaitedSeconds: uint64(r.waited),
+		Instances: uint64(instances), HeldUntil: min(int64(r.heldUntil), second),
 	}
 }

@@ -158,13 +158,27 @@ func TestUseByDeviceResumesAfterAPause(t *testing.T) { // [STAT-6]
 	equal(t, "a month after it", b.core.UseGapIn(MonthPeriod(b.core.day())+1), NoUseGap)
 }
 
-func TestSeatTimeWithoutInstancesIsMarked(t *testing.T) { // [STAT-5]
+func TestSeatTimeWithoutInstancesSurvivesTheUpgrade(t *testing.T) { // [STAT-5]
 	b := newBed(t)
 	d := b.device(b.imported("1", []string{"ChargeWay", "concurrent-instance", "Deployment", "server", "Quota", "9"}))
 	in := want("DBR")
-	in.Deployment = []byte("server")
-	until := d.grantOf(d.checkIn(in)).ActiveUntil
+	in.Deployment, in.Instances = []byte("server"), 8
+	d.granted(in)
+	b.tick(50 * time.Second)
 	equal(t, "a new server", b.core.InstancesFrom(), 1)
-	b.batch(func() { b.core.counters.setMark(useUpgradeKey, instancesFrom, 0) }) // as release 1.2 left it
-	equal(t, "an upgraded server", b.core.InstancesFrom(), until)
+	b.batch(func() { // as release 1.2 has left it
+		for n := range b.core.useTable.Rows() {
+			if r := b.core.useRow(n); r.held > 0 {
+				b.core.write(&heldEffect{n, r.held / 8, r.heldUntil})
+			}
+		}
+		b.core.counters.setMark(useUpgradeKey, instancesFrom, 0)
+	})
+	equal(t, "before the first batch", d.useToday(1).HeldSeconds, 50)
+	b.batch(func() {})
+	equal(t, "an upgraded server", b.core.InstancesFrom(), b.core.Unix())
+	b.tick(10 * time.Second)
+	d.release()
+	b.recover()
+	equal(t, "after the upgrade", d.useToday(1).HeldSeconds, 50+8*10)
 }

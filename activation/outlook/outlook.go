@@ -155,7 +155,7 @@ func daily(of *ledger.Item, today int64, gaps ledger.Gaps) (days []uint64) {
 	return days
 }
 
-// ranOut finds the days at whose end the quota was used up. A statement has no refusals, and only its current quota.
+// ranOut finds the days whose uses reached the quota. A statement has no refusals, and only its current quota.
 func ranOut(of *ledger.Item, days []uint64, today int64) []bool {
 	out, drawn := make([]bool, len(days)), uint64(0)
 	first := today - int64(len(days))
@@ -168,7 +168,7 @@ func ranOut(of *ledger.Item, days []uint64, today int64) []bool {
 			drawn = 0
 		}
 		drawn += uses
-		out[n] = drawn >= of.Quota
+		out[n] = uses > 0 && drawn >= of.Quota
 	}
 	return out
 }

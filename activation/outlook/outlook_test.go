@@ -111,19 +111,22 @@ func TestCutOffUseIsNotTheNeed(t *testing.T) { // [STAT-7]
 	until := func(last int) func(int) uint64 {
 		return func(day int) uint64 { return 1000 * uint64(min(1, max(0, last-day))) }
 	}
-	monthly := item(license.Scan, 10_000, 94, func(day int) uint64 { // from 2 July to 3 October 2024
-		return until(11)(time.Unix((today-94+int64(day))*daySeconds, 0).UTC().Day())
-	})
-	monthly.Items[0].Every, monthly.Items[0].Period = license.EveryMonth, (today-3)*daySeconds
+	monthly := func(days int) *ledger.Statement { // from 2 July to 3 October 2024
+		s := item(license.Scan, 1000*uint64(days), 94, func(day int) uint64 {
+			return until(days + 1)(time.Unix((today-94+int64(day))*daySeconds, 0).UTC().Day())
+		})
+		s.Items[0].Every, s.Items[0].Period = license.EveryMonth, (today-3)*daySeconds
+		return s
+	}
 	for name, c := range map[string]struct {
 		statement *ledger.Statement
 		want      string
 	}{
-		"a monthly quota":       {monthly, "about 31,000"},
-		"a pack":                {item(license.Scan, 20_000, 60, until(20)), "about 390,000"},
-		"a pack for a day":      {item(license.Scan, 1000, 60, until(1)), "at least 370,000"},
-		"all seats":             {item(license.ConcurrentDevice, 20, 100, steady(20)), "at least 20"},
-		"seats that are enough": {item(license.ConcurrentDevice, 30, 100, steady(20)), "about 20"},
+		"a monthly quota":           {monthly(10), "about 31,000"},
+		"a pack":                    {item(license.Scan, 20_000, 60, until(20)), "about 390,000"},
+		"a month's quota for a day": {monthly(1), "at least 1,000"},
+		"all seats":                 {item(license.ConcurrentDevice, 20, 100, steady(20)), "at least 20"},
+		"seats that are enough":     {item(license.ConcurrentDevice, 30, 100, steady(20)), "about 20"},
 	} {
 		i := Read(c.statement, nil)[0]
 		if got := i.RenewalKind().Of(i.Renewal(i.Made + year*daySeconds)); got != c.want {

@@ -18,10 +18,11 @@ const quotaNeededDays = engine.DemandDays
 // demand is the need for the seats of a pool from one day until today [STAT-7].
 type demand struct {
 	*peak
-	pool    []*catalog.Item
-	first   uint32 // day
-	toOrder uint64 // the peak, less the shortage that later purchases outside the pool have ended
-	unknown string // why a part of the last quotaNeededDays is not known; "" if all is
+	pool     []*catalog.Item
+	first    uint32 // day
+	inPeriod *peak  // of the report's period, once a member has read it
+	toOrder  uint64 // the peak, less the shortage that later purchases outside the pool have ended
+	unknown  string // why a part of the last quotaNeededDays is not known; "" if all is
 }
 
 // demandKey names the demand of an item's pool since a day.
@@ -80,7 +81,7 @@ func (r *Reader) overlapping(pool []*catalog.Item) []*catalog.Item {
 	for _, project := range r.cat.ItemProjects(i) {
 		r.endLongTurn()
 		for _, other := range r.cat.ProjectAt(project).Items {
-			if other.ChargeWay == i.ChargeWay && (other.Covers(i) || i.Covers(other)) && other.Validity(r.now) == protocol.OK {
+			if other.ChargeWay == i.ChargeWay && other.Overlaps(i) && other.Validity(r.now) == protocol.OK {
 				found[other] = true
 			}
 		}

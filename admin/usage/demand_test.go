@@ -149,3 +149,14 @@ func (s *site) wantUnknownDemand(reason string) {
 	}
 	wantPart(s.t, "the reason", needed.Method, reason)
 }
+
+func TestNoExactAdviceBesideAnOverlappingItem(t *testing.T) { // [STAT-7]
+	for versions, want := range map[string]string{"3, 4": "at most 2", "4": "exactly 2"} {
+		s := newSite(t)
+		s.buy("L", floating, "Versions: 2, 3")
+		s.buy("M", floating, "Versions: "+versions)
+		s.setItems("lab", "L", "M")
+		s.work(2)
+		wantEqual(t, "beside versions "+versions, s.row("term", "L").SuggestedText(), want)
+	}
+}

@@ -19,14 +19,20 @@ type dayRuns struct {
 	// Of the devices that got no seat at once: the least that one worked for each refusal, and the most that one spent
 	// on waiting and working.
 	shortest, longest uint64
+	// When the first and the last waiter came, in unix seconds, if each has run only once.
+	firstCame, lastCame int64
 }
+
+// quickSeconds is the build-up of a shortage that the waiters' runs are assumed to outlast, if their sums allow it.
+const quickSeconds = 3 * protocol.SlotSeconds
 
 func (d *dayRuns) add(more *dayRuns) {
 	d.devices, d.held = d.devices+more.devices, d.held+more.held
 	d.shortest, d.longest = min(d.shortest, more.shortest), max(d.longest, more.longest)
+	d.firstCame, d.lastCame = min(d.firstCame, more.firstCame), max(d.lastCame, more.lastCame)
 }
 
-func noRuns() *dayRuns { return &dayRuns{shortest: math.MaxUint64} }
+func noRuns() *dayRuns { return &dayRuns{shortest: math.MaxUint64, firstCame: math.MaxInt64} }
 
 // runsOf describes one device. A refused device counts as demand for patience seconds.
 func runsOf(u *engine.DeviceUse, patience uint64) *dayRuns {
@@ -35,6 +41,8 @@ func runsOf(u *engine.DeviceUse, patience uint64) *dayRuns {
 	switch {
 	case d.held > 0 && u.WaitedSeconds > 0:
 		d.shortest, d.longest = d.held/refusals, d.held+u.WaitedSeconds
+		d.firstCame = u.HeldUntil - int64(d.longest)
+		d.lastCame = d.firstCame
 	case d.held > 0 && u.Refusals > 0:
 		d.shortest, d.longest = d.held/refusals, d.held+refusals*patience
 	case u.WaitedSeconds > refusals*patience: // it may have wanted a seat for a shorter time than it waited
@@ -63,7 +71,7 @@ func (r *Reader) runsOn(items []*catalog.Item, day uint32) *dayRuns {
 	return all
 }
 
-// readRuns gives each device's runs to all items that it held, waited for or was refused by.
+// readRuns adds up the runs of a day by item.
 func (r *Reader) readRuns(day engine.UsePeriod) map[uint32]*dayRuns {
 	var gap engine.UseGap
 	r.Do(func(c *engine.Core) { gap = c.UseGapIn(day) })
@@ -99,7 +107,7 @@ func merged(rows []engine.DeviceUse) engine.DeviceUse {
 		all.HeldSeconds += u.HeldSeconds
 		all.WaitedSeconds += u.WaitedSeconds
 		all.Refusals += u.Refusals
-		all.Instances = max(all.Instances, u.Instances)
+		all.Instances, all.HeldUntil = max(all.Instances, u.Instances), max(all.HeldUntil, u.HeldUntil)
 		if u.Refusals > 0 {
 			all.Item = u.Item
 		}
@@ -117,7 +125,9 @@ func (r *Reader) isReal(p *peak, day uint32) bool {
 	if before := r.runsOn(p.items, day-1); before != nil {
 		runs.longest = max(runs.longest, before.longest)
 	}
-	return !r.areBrief(runs, p.items, day) && r.buildUp(p, day, runs.longest) <= runs.shortest
+	from, to := r.buildUp(p, day, runs.longest)
+	ranOnce := from <= runs.firstCame && runs.lastCame < to // else a waiter's time may include other runs
+	return uint64(to-from) <= runs.shortest && (to-from <= quickSeconds || ranOnce) && !r.areBrief(runs, p.items, day)
 }
 
 // areBrief reports whether devices gave up on a day on which seats changed hands quickly. These devices would have
@@ -133,12 +143,12 @@ func (r *Reader) areBrief(runs *dayRuns, items []*catalog.Item, day uint32) bool
 	return starts > seats && runs.held < starts*uint64(engine.PatienceSeconds(items[0])) && r.gaveUp(items, day, day)
 }
 
-// buildUp is for how many seconds a shortage had lasted at most when a day reached its peak. It looks back as far as
-// a late device has stayed.
-func (r *Reader) buildUp(p *peak, day uint32, longestStay uint64) uint64 {
+// buildUp is the time from the start of a shortage to a day's peak, in unix seconds, widened to whole intervals. It looks
+// back as far as a late device has stayed. Without a shortage, both are 0.
+func (r *Reader) buildUp(p *peak, day uint32, longestStay uint64) (from, to int64) {
 	g := r.finestGrain(p.items[0], day-1)
 	if g == engine.Day {
-		return math.MaxUint64
+		return 0, r.now
 	}
 	first, last := g.At(engine.DayPeriod(day-1).Start()), g.At(engine.DayPeriod(day+1).Start())-1
 	needed, perDay := r.neededIn(p.items, g, first, last), int(last-first+1)/2
@@ -153,8 +163,8 @@ func (r *Reader) buildUp(p *peak, day uint32, longestStay uint64) uint64 {
 		// If the quota was raised in that hour, no interval may lie above the held seats.
 		level := min(held[hour], quota.Above(highest(needed[hour*perHour:][:perHour]), 1))
 		if refusals[hour] > 0 && needed[began] > level {
-			return uint64((at - began + 1) * seconds)
+			return (int64(first) + int64(began)) * g.Seconds(), (int64(first) + int64(at) + 1) * g.Seconds()
 		}
 	}
-	return 0
+	return 0, 0
 }

@@ -1,6 +1,7 @@
 package usage
 
 import (
+	"cmp"
 	"fmt"
 
 	"muster/admin/alerts"
@@ -42,6 +43,9 @@ func (r *ItemReport) line() string {
 	}
 	if r.Suggested > 0 {
 		text += "; suggested quota: " + r.SuggestedText()
+	}
+	if r.Suggested > 0 && way.Metered() {
+		text += " a " + cmp.Or(r.Every, "year")
 	}
 	return text
 }

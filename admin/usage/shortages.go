@@ -27,8 +27,11 @@ func (r *Reader) shortages(i *catalog.Item, p Period, seats *demand) (s shortage
 	if seats == nil || s.OverQuota == 0 || s.Repeats {
 		return s
 	}
-	last := dayAt(p.to) - 1
-	s.needed = r.peak(seats.items, seats.overlapping, min(max(dayAt(p.from), engine.Day.At(r.beginning)), last), last)
+	if last := dayAt(p.to) - 1; seats.inPeriod == nil {
+		first := min(max(dayAt(p.from), engine.Day.At(r.beginning)), last)
+		seats.inPeriod = r.peak(seats.items, seats.overlapping, first, last)
+	}
+	s.needed = seats.inPeriod
 	items := inForceWith(seats.pool, i, r.now)
 	if len(items) > 1 && s.needed.seats <= sumOfQuotas(items) && hasShares(r.cat, seats.pool) {
 		s.OverQuota = 0 // another item of the pool has the seats

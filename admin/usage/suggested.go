@@ -53,6 +53,7 @@ func (r *ItemReport) share(need uint64, pool []*catalog.Item, i *catalog.Item, n
 type usesNeed struct {
 	pool  []*catalog.Item
 	pasts []*itemPast // of the pool
+	empty bool        // all members are used up since yesterday or earlier, and no other item takes over
 
 	daily []uint64 // computed at its first use; see [dailyNeed]
 	whole bool
@@ -69,25 +70,31 @@ func (r *Reader) usesNeed(own *itemPast) *usesNeed {
 			n.pasts, r.needs[member.Ordinal] = append(n.pasts, r.past(member, r.today())), n
 		}
 	}
+	hasRoom := func(i *catalog.Item) bool { return remaining(i) > 0 }
+	usedToday := func(p *itemPast) bool { return p.usedIn(r.today(), r.today()+1) > 0 }
+	n.empty = !slices.ContainsFunc(n.pool, hasRoom) && !slices.ContainsFunc(n.pasts, usedToday) &&
+		!slices.ContainsFunc(r.overlapping(n.pool), hasRoom)
 	return n
 }
 
 // dailyNeed is the use of some items on each day until yesterday, as if their quotas had not run out. See
-// [forecast.Uncut] for whole.
-func dailyNeed(pasts []*itemPast) (daily []uint64, whole bool) {
-	today, empty := pasts[0].today(), true
+// [usesNeed] for empty, and [forecast.Uncut] for whole.
+func dailyNeed(pasts []*itemPast, empty bool) (daily []uint64, whole bool) {
 	var refusals []uint64
 	for _, p := range pasts {
 		daily = addAligned(daily, p.daily(forecast.DaysMax))
-		refusals = addAligned(refusals, p.ranOut.in(0, today))
-		empty = empty && remaining(p.item) == 0 && p.usedIn(today, today+1) == 0
+		refusals = addAligned(refusals, p.ranOut.in(0, p.today()))
 	}
 	ranOut := make([]bool, len(daily))
 	for back := 1; back <= min(len(daily), len(refusals)); back++ {
 		ranOut[len(daily)-back] = refusals[len(refusals)-back] > 0
 	}
-	for day := len(daily) - 1; empty && day >= 0 && daily[day] == 0; day-- { // devices may have stopped asking
-		ranOut[day] = true
+	first, end := slices.IndexFunc(daily, func(n uint64) bool { return n > 0 }), len(daily)
+	for end > 0 && daily[end-1] == 0 {
+		end--
+	}
+	if empty && end < len(daily) && end-first >= paceDaysMin { // after a steady use, devices may have stopped asking
+		ranOut[end] = true
 	}
 	return forecast.Uncut(daily, ranOut)
 }
@@ -110,7 +117,7 @@ func (n *usesNeed) known(i *catalog.Item) bool {
 // of is the need for the time of an item's suggestion. It covers each of the item's periods since a day.
 func (n *usesNeed) of(i *catalog.Item, since uint32) (uint64, forecast.Kind) {
 	if n.daily == nil {
-		n.daily, n.whole = dailyNeed(n.pasts)
+		n.daily, n.whole = dailyNeed(n.pasts, n.empty)
 	}
 	days := suggestedDays(i)
 	if !n.whole {

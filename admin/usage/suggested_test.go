@@ -84,3 +84,18 @@ func TestScansOfEarlierYearsAreNotSuggestedAgain(t *testing.T) {
 		t.Errorf("%d scans are suggested at 10 a day, want 3,650 to 4,000", got)
 	}
 }
+
+func TestUsedUpPackThatNobodyMisses(t *testing.T) { // [STAT-7]
+	s := newSite(t)
+	s.buy("L")
+	s.device(1).use(1000)
+	s.passDays(200)
+	wantEqual(t, "after one day of use", s.row("term", "L").SuggestedText(), "about 1,000")
+
+	s = newSite(t)
+	s.buy("L", "Versions: 3", "Tolerance: 0")
+	s.buy("M", "Versions: 3, 4", "Quota: 100000")
+	s.setItems("lab", "L", "M")
+	s.scanDaily(200, 50)
+	wantPrinted(t, "after another item took over", s.suggestions(), "[1000 19000]")
+}

@@ -103,7 +103,7 @@ func pace(pasts ...*itemPast) (daily []uint64) {
 	for _, p := range pasts {
 		switch {
 		case p.item.ChargeWay.Metered():
-			daily, _ = dailyNeed(pasts)
+			daily, _ = dailyNeed(pasts, false)
 			return daily
 		case p.item.ChargeWay.BySlot():
 			daily = addAligned(daily, p.overuse)

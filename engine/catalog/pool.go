@@ -28,6 +28,18 @@ func (i *Item) Covers(other *Item) bool {
 		includes(i.Networks, other.Networks) && includes(i.registrable, other.registrable)
 }
 
+// Overlaps reports whether both items may permit one request. It goes by product, edition, deployment and versions.
+func (i *Item) Overlaps(other *Item) bool {
+	meet := func(a, b string) bool { return a == "" || b == "" || a == b }
+	return i.Product == other.Product && meet(i.Edition, other.Edition) && meet(i.Deployment, other.Deployment) &&
+		intersect(i.Versions, other.Versions)
+}
+
+// intersect compares two lists of permitted values, like includes.
+func intersect[T comparable](a, b []T) bool {
+	return len(a) == 0 || len(b) == 0 || slices.ContainsFunc(a, func(v T) bool { return slices.Contains(b, v) })
+}
+
 // includes compares two lists of permitted values. An empty list permits all values.
 func includes[T comparable](wider, narrower []T) bool {
 	missing := func(v T) bool { return !slices.Contains(wider, v) }
