@@ -46,7 +46,7 @@ type Usage struct {
 	Why     string      `json:"why"`     // the reason for the fit, in words
 	Made    time.Time   `json:"made"`    // when the server made the statement
 	LastDay string      `json:"lastDay"` // the last valid day, as YYYY-MM-DD
-	// The quota that the item needs at this pace if it is renewed for a year, rounded up. It includes earlier scans and
+	// The quota that the item needs at this pace if it is renewed for a year. It includes earlier scans and
 	// pages. Missing with too little history.
 	Renewal uint64 `json:"renewal,omitempty"`
 	// How the field renewal relates to the need: at-least if the quota has limited the use, otherwise estimate.
@@ -83,9 +83,8 @@ func (s *Server) usageRoutes() []route {
 // judged is an item of an active license.
 type judged struct {
 	outlook.Item
-	fit  outlook.Fit
-	end  int64         // of the license
-	kind forecast.Kind // of its renewal
+	fit outlook.Fit
+	end int64 // of the license
 }
 
 func listUsage(x *apiRequest) error {
@@ -126,15 +125,16 @@ func listUsage(x *apiRequest) error {
 		return err
 	}
 	return web.WriteTable(x.w, x.r, answer, "usage", true, func(row func(...string)) {
-		row("license", "organization", "customer", "item", "charge way", "quota", "used", "fit", "why", "statement", "last day",
-			"quota for a year", "kind of quota")
+		row("license", "organization", "customer", "item", "charge way", "quota", "used", "fit", "why", "statement",
+			"last day", "quota for a year", "kind of quota")
 		for _, u := range answer.Usage {
 			used := fmt.Sprint(u.Used)
 			if u.Partial && u.Used == 0 {
 				used = "not known"
 			}
 			row(u.License, u.Organization, u.Customer, u.Item, u.ChargeWay, fmt.Sprint(u.Quota), used,
-				string(u.Fit), u.Why, u.Made.Format(time.DateOnly), u.LastDay, fmt.Sprint(u.Renewal), string(u.RenewalKind))
+				string(u.Fit), u.Why, u.Made.Format(time.DateOnly), u.LastDay, fmt.Sprint(u.Renewal),
+				string(u.RenewalKind))
 		}
 	})
 }
@@ -218,8 +218,8 @@ func judgeAll(tx *store.Tx) ([]judged, error) {
 		for _, i := range row.V.Items {
 			t, active := of[i.License]
 			if k := (key{i.License, i.Item}); active && i.Made >= newest[k].Made {
-				now := i.Under(t.quotas[i.Item])
-				newest[k] = judged{now, now.Judge(t.from, cmp.Or(t.ownEnds[i.Item], t.to)), t.to, i.RenewalKind()}
+				i = i.Under(t.quotas[i.Item])
+				newest[k] = judged{i, i.Judge(t.from, cmp.Or(t.ownEnds[i.Item], t.to)), t.to}
 			}
 		}
 	}
@@ -292,7 +292,7 @@ func (j *judged) view(tx *store.Tx) (Usage, error) {
 		Renewal: j.renewal(), RenewedUntil: sale.LastDay(j.renewed()), Sole: len(row.V.Items) == 1,
 	}
 	if u.Renewal > 0 {
-		u.RenewalKind = j.kind
+		u.RenewalKind = j.RenewalKind()
 	}
 	return u, err
 }
@@ -315,7 +315,7 @@ func (j *judged) reason() string {
 		return fmt.Sprintf("only the %d fullest items of a server get a forecast", outlook.ForecastsMax)
 	case j.Every != "" && j.fit != outlook.Unknown:
 		return fmt.Sprintf("up to %s of %s a %s were used in the last 90 days; at this pace, a %[3]s needs %s",
-			words.Number(j.Used), quota, j.Every, j.kind.Of(j.InPeriod()))
+			words.Number(j.Used), quota, j.Every, j.RenewalKind().Of(j.InPeriod()))
 	case j.fit == outlook.Full && j.Metered:
 		return "all " + quota + " are used"
 	case j.fit == outlook.Full:

@@ -123,10 +123,12 @@ func (i *Item) lookAhead(days []uint64, drawn uint64) {
 
 // yearOf is what a year will need, given the use of each day. Seats that were in use will be needed again.
 func yearOf(i *Item, days []uint64) uint64 {
-	if !i.Metered {
+	switch {
+	case !i.Metered:
 		return max(i.Used, forecast.Level(days, year))
-	}
-	if i.Every == license.EveryMonth.String() { // see [Item.InPeriod]; a month may have 23 working days
+	case !i.Uncut: // no day shows the need
+		return i.Used
+	case i.Every == license.EveryMonth.String(): // see [Item.InPeriod]; a month may have 23 working days
 		return max(forecast.Amount(days, year), forecast.Usual(days, 31)*year/31)
 	}
 	return forecast.Amount(days, year)
@@ -245,8 +247,8 @@ func (i Item) Under(quota uint64) Item {
 // Unlimited reports whether the item's quota means nothing: a domain license covers any use.
 func (i *Item) Unlimited() bool { return i.ChargeWay == license.Domain.String() }
 
-// Renewal is the quota that the license needs if it is renewed until a time, in unix seconds, rounded up to two digits.
-// 0: there is too little history, or no limit.
+// Renewal is the quota that the license needs if it is renewed until a time, in unix seconds. An estimate is rounded
+// up to two digits. 0: there is too little history, or no limit.
 func (i *Item) Renewal(until int64) uint64 {
 	need := i.Year
 	switch {
@@ -257,13 +259,16 @@ func (i *Item) Renewal(until int64) uint64 {
 	case i.Metered: // earlier uses count in the new quota too
 		need = i.Used + i.until(until)
 	}
+	if i.RenewalKind() == forecast.AtLeast {
+		return need
+	}
 	return forecast.RoundUp(need)
 }
 
 // RenewalKind says how [Item.Renewal] relates to the need [STAT-7]. A statement does not show the devices that a full
-// quota has refused. Call it before [Item.Under].
+// quota has refused, so the use is then a lower bound. A forecast beyond that use is an estimate.
 func (i *Item) RenewalKind() forecast.Kind {
-	if i.Used >= i.Quota && !i.Uncut {
+	if i.Used >= i.Quota && (i.Metered && !i.Uncut || !i.Metered && i.Year == i.Used) {
 		return forecast.AtLeast
 	}
 	return forecast.Estimate

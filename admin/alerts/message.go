@@ -205,7 +205,8 @@ func (a *Alert) Now() string {
 	case Failures:
 		if a.Of != a.Devices { // release 1.1 counted requests
 			return fmt.Sprintf("%s of %s failed in 24 hours (%s), of %s", words.Number(a.Value),
-				words.Plural(a.Of, "authorization", "authorizations"), share, words.Plural(a.Devices, "device", "devices"))
+				words.Plural(a.Of, "authorization", "authorizations"), share,
+				words.Plural(a.Devices, "device", "devices"))
 		}
 		return fmt.Sprintf("%s of %s refused in 24 hours (%s)", words.Number(a.Value),
 			words.Plural(a.Of, "device", "devices"), share)

@@ -143,8 +143,8 @@ func (r *Reader) areBrief(runs *dayRuns, items []*catalog.Item, day uint32) bool
 	return starts > seats && runs.held < starts*uint64(engine.PatienceSeconds(items[0])) && r.gaveUp(items, day, day)
 }
 
-// buildUp is the time from the start of a shortage to a day's peak, in unix seconds, widened to whole intervals. It looks
-// back as far as a late device has stayed. Without a shortage, both are 0.
+// buildUp is the time from the start of a shortage to a day's peak, in unix seconds, widened to whole intervals.
+// It looks back as far as a late device has stayed. Without a shortage, both are 0.
 func (r *Reader) buildUp(p *peak, day uint32, longestStay uint64) (from, to int64) {
 	g := r.finestGrain(p.items[0], day-1)
 	if g == engine.Day {
@@ -153,9 +153,11 @@ func (r *Reader) buildUp(p *peak, day uint32, longestStay uint64) (from, to int6
 	first, last := g.At(engine.DayPeriod(day-1).Start()), g.At(engine.DayPeriod(day+1).Start())-1
 	needed, perDay := r.neededIn(p.items, g, first, last), int(last-first+1)/2
 	at := perDay + slices.Index(needed[perDay:], highest(needed[perDay:]))
-	refusals, held := r.refusalsOf(p.items, engine.Hour, (day-1)*24, day*24+23), make([]uint64, 48)
+	firstHour, lastHour := (day-1)*24, day*24+23
+	refusals, held := r.refusalsOf(p.items, engine.Hour, firstHour, lastHour), []uint64{}
 	for _, i := range p.items {
-		held = addAligned(held, r.values(engine.Scope{Item: i.Ordinal}, engine.Concurrency, engine.Hour, (day-1)*24, day*24+23))
+		scope := engine.Scope{Item: i.Ordinal}
+		held = addAligned(held, r.values(scope, engine.Concurrency, engine.Hour, firstHour, lastHour))
 	}
 	perHour, seconds := perDay/24, int(g.Seconds())
 	for began := max(0, at-1-int(longestStay)/seconds); began <= at; began++ {

@@ -61,12 +61,14 @@ func (d *demand) quotaNeeded(i *catalog.Item, kind forecast.Kind, needed []uint6
 	for n, s := range steps {
 		e.Steps = append(e.Steps, QuotaStep{s.Quota, s.Over * each})
 		if n > 0 {
-			e.Text += fmt.Sprintf("; with %s, more were needed for %s", words.Number(s.Quota), bound+minutesText(s.Over*each))
+			e.Text += fmt.Sprintf("; with %s, more were needed for %s%s",
+				words.Number(s.Quota), bound, minutesText(s.Over*each))
 		}
 	}
 	if d.unknown != "" {
 		e.Incomplete, e.Text = true, "the quota that would have been enough is "+NotKnown
-		e.Method = fmt.Sprintf("%s in the last %d days, but %s", neededText(kind, steps[0].Quota), quotaNeededDays, d.unknown)
+		e.Method = fmt.Sprintf("%s in the last %d days, but %s",
+			neededText(kind, steps[0].Quota), quotaNeededDays, d.unknown)
 	}
 	return e
 }

@@ -63,7 +63,7 @@ type ItemReport struct {
 	// Suggested is the quota to order next, by the use since the period began and by recent use; missing if that is not
 	// known.
 	Suggested uint64 `json:"suggested,omitempty"`
-	// How the field suggested relates to the need: exact, at-least, at-most, or estimate, which promises nothing [STAT-7].
+	// How the field suggested relates to the need: exact, at-least, at-most or estimate [STAT-7].
 	SuggestedKind forecast.Kind `json:"suggestedKind,omitempty"`
 	// If the quota was too small: the most seats that were held, awaited or refused at a time in the period, together
 	// with the items that serve the same requests [STAT-7].

@@ -156,7 +156,7 @@ func (r *ItemReport) shortage(s *catalog.Supply, h horizon, now time.Time) strin
 	case metered && unused == 0:
 		return "it is used up: ask the vendor for a larger quota"
 	case metered && r.overQuota > 0:
-		return "the quota was used up for " + r.devices(r.overQuota) + r.countedOn + ": ask the vendor for a larger quota"
+		return "the quota was used up for " + r.devices(r.overQuota) + r.countedOn + ": ask for a larger quota"
 	case r.overQuota > 0:
 		return r.devices(r.overQuota) + " found no room" + r.countedOn + ": " + freeOrOrder
 	case metered && r.Every == "" && r.Outlook == "" && float64(r.Suggested)*yearsLeft > float64(unused):

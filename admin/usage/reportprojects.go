@@ -107,8 +107,9 @@ func (r *ItemReport) setShares(total uint64) {
 func (r *Reader) addSeatTimes(report *Report, p Period) {
 	leased := map[*ItemReport]*catalog.Item{}
 	for n := range report.Items {
-		if i, ok := r.cat.ItemByName(report.Items[n].Item); ok && i.ChargeWay.Leased() && report.Items[n].Projects != nil {
-			leased[&report.Items[n]] = i
+		row := &report.Items[n]
+		if i, ok := r.cat.ItemByName(row.Item); ok && i.ChargeWay.Leased() && row.Projects != nil {
+			leased[row] = i
 		}
 	}
 	first, last := p.useMonths(r.beginning)
@@ -166,7 +167,8 @@ func (r *Report) ProjectRows(row func(...string)) {
 			row(i.Item, i.Description, i.ChargeWay, p.Project, p.Name, strconv.FormatUint(p.Used, 10), held)
 		}
 		if i.Projects == nil && (i.Used > 0 || !i.Known("used")) {
-			row(i.Item, i.Description, i.ChargeWay, "", "All projects", i.Shown("used", strconv.FormatUint(i.Used, 10)), "")
+			used := i.Shown("used", strconv.FormatUint(i.Used, 10))
+			row(i.Item, i.Description, i.ChargeWay, "", "All projects", used, "")
 		}
 	}
 }

@@ -51,5 +51,7 @@ func (k Kind) Suffix() string {
 
 // Caution says which way the need may differ from the number; "" if it can't.
 func (k Kind) Caution() string {
-	return map[Kind]string{AtLeast: "more may be needed", AtMost: "fewer may do", Estimate: "the need may be higher or lower"}[k]
+	return map[Kind]string{
+		AtLeast: "more may be needed", AtMost: "fewer may do", Estimate: "the need may be higher or lower",
+	}[k]
 }

@@ -23,7 +23,7 @@ import (
 // pool is the folder of a product's jobs. Each user has as many entries as their jobs ever ran or waited at once.
 //
 //	1/ 2/ …        the device of a job with a seat of its own, see client/spool
-//	1-5f0c…/       the same for the jobs of one --user, by a digest of the name: a device never passes to another user
+//	1-5f0c…/       the same for one --user, by a digest of the name: a device never passes to another user
 //	1.lock         held while a job has the entry
 //	1.use          the job's [record]. It stays until the seat was given back
 //	1.checked      the directory has no device seat or credit, see former.go

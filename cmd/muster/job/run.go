@@ -64,7 +64,7 @@ at its start: it fails whenever all seats are taken.
 A project that allows only some processes has to list the program's name, or "muster".
 
 If "muster run" is killed, Linux kills the program but not its children, and Windows ends them all. On macOS they
-continue. Once all have ended, the next job on this machine that needs the seat gets it. Otherwise the seat ends with its grant.
+continue. Once all have ended, the next job on this machine gets the seat. Otherwise the seat ends with its grant.
 
 Own exit codes:
   123  the license was lost, and the program was ended
