@@ -155,7 +155,9 @@ func TestUseByDeviceResumesAfterAPause(t *testing.T) { // [STAT-6]
 	equal(t, "the use after the upgrade", d.useToday(1), DeviceUse{Uses: 7})
 	equal(t, "a month before the pause", b.core.UseGapIn(before), NoUseGap)
 	equal(t, "a month of the pause", b.core.UseGapIn(paused+1), UsePaused)
-	equal(t, "a month after it", b.core.UseGapIn(MonthPeriod(b.core.day())+1), NoUseGap)
+	b.tick(40 * 24 * time.Hour)
+	d.mustCheckIn()
+	equal(t, "a month after it", b.core.UseGapIn(MonthPeriod(b.core.day())), NoUseGap)
 }
 
 func TestSeatTimeWithoutInstancesSurvivesTheUpgrade(t *testing.T) { // [STAT-5]
