@@ -138,7 +138,7 @@ func (r *Reader) areBrief(runs *dayRuns, items []*catalog.Item, day uint32) bool
 		checkIns += r.values(engine.Scope{Item: i.Ordinal}, engine.Authorizations, engine.Day, day, day)[0]
 		seats += r.values(engine.Scope{Item: i.Ordinal}, engine.Concurrency, engine.Day, day, day)[0]
 	}
-	renewals := runs.held/protocol.SlotSeconds + seats // a program may check in twice at its start
+	renewals := runs.held/protocol.SlotSeconds + 2*runs.devices // a new device checks in again, as for its label
 	starts := max(runs.devices, quota.Above(checkIns, renewals))
 	return starts > seats && runs.held < starts*uint64(engine.PatienceSeconds(items[0])) && r.gaveUp(items, day, day)
 }

@@ -180,7 +180,7 @@ func TestTasks(t *testing.T) {
 	})
 	task("seats for next year", 1, func(click func(string)) {
 		nav(click, "report")
-		b.Holds(`[...document.querySelectorAll("#use tr")].some((row) => row.innerText.includes("Gate servers") && row.cells[4].innerText > 4)`)
+		b.Holds(`[...document.querySelectorAll("#use tr")].some((row) => row.innerText.includes("Gate servers") && /^(at least|about) (\d+)/.exec(row.cells[4].innerText)?.[2] > 4)`)
 	})
 	task("undo a removed item", 6, func(click func(string)) {
 		nav(click, "projects")
