@@ -89,7 +89,8 @@ type ItemReport struct {
 
 	Projects []ProjectUse `json:"projects,omitempty"` // with byProject: the projects that used it, the busiest first
 
-	suggested, needed *peak // where these numbers are peaks, until they have their kinds
+	suggested, needed *peak  // where these numbers are peaks, until they have their kinds
+	suggestedSince    uint32 // the first day of the peak that is suggested
 
 	overQuota   int    // devices among Refused for which the quota was too small
 	countedOn   string // in the total of a supply: names the other item that has the refusals

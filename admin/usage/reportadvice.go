@@ -169,7 +169,8 @@ func (r *ItemReport) shortage(s *catalog.Supply, h horizon, now time.Time) strin
 		return "up to " + words.Number(r.Used) + " were in use at a time: " +
 			"the overuse budget covers what is above the quota; see how much is left"
 	case i.TakesSeats() && r.Suggested > sumOfQuotas(s.Counted):
-		return r.SuggestedKind.Of(r.Suggested) + " were needed at a time: " + freeOrOrder
+		return fmt.Sprintf("%s were needed at a time since %s: %s",
+			r.SuggestedKind.Of(r.Suggested), words.Date(dayText(r.suggestedSince)), freeOrOrder)
 	}
 	return ""
 }

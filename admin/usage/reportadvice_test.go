@@ -23,7 +23,7 @@ func TestAdviceForOneItem(t *testing.T) { // [STAT-7]
 		"just enough seats":  {seats, work(2), "nothing to do"},
 		"too few seats":      {seats, work(5), "3 devices found no room: " + freeOrOrder},
 		"seats on tolerance": {seats + "; Tolerance: 50", work(3),
-			"exactly 3 were needed at a time: " + freeOrOrder},
+			"exactly 3 were needed at a time since 24 Oct 2026: " + freeOrOrder},
 		"70 % of the seats":     {seats + "; Quota: 10", work(7), "nothing to do"},
 		"seats that nobody has": {seats + "; Quota: 10", idle, "nothing to do"},
 		"spare seats": {seats + "; Quota: 10", work(6),
@@ -82,7 +82,7 @@ func TestLeadIsAdvisedByTheItemsThatAReportLeavesOut(t *testing.T) { // [STAT-8]
 	s.buy("L", seats, "Tolerance: 50")
 	s.buy("M", seats, "Tolerance: 50")
 	s.work(5)
-	wantEqual(t, "advice", s.row("term", "M").Advice, "exactly 5 were needed at a time: "+freeOrOrder)
+	wantEqual(t, "advice", s.row("term", "M").Advice, "exactly 5 were needed at a time since 24 Oct 2026: "+freeOrOrder)
 }
 
 func TestUsedUpPackNamesTheNextOne(t *testing.T) { // [STAT-8]

@@ -29,7 +29,7 @@ func (r *ItemReport) suggest(f itemFacts, since uint32) {
 		r.SuggestedKind = kind
 	case f.seats != nil && r.noteKnown("suggested", f.seats.unknown == ""):
 		r.share(f.seats.toOrder, f.seats.pool, i, now)
-		r.suggested = f.seats.peak
+		r.suggested, r.suggestedSince = f.seats.peak, f.seats.first
 		if r.runsOut && !i.ChargeWay.BySlot() {
 			r.Suggested = max(r.Suggested, i.Quota, forecast.Level(f.past.daily(seatHistoryDays), 365))
 			r.SuggestedKind, r.suggested = forecast.Estimate, nil
