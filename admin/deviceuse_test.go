@@ -270,7 +270,8 @@ func TestSeatTimeCountsEachInstance(t *testing.T) { // [STAT-6]
 	a.asks.Deployment = []byte("server")
 	want := uint64(0)
 	for _, instances := range []uint32{32, 32, 4, 16, 0, 2} {
-		if a.asks.Instances = instances; instances == 0 {
+		a.asks.Instances = instances
+		if instances == 0 {
 			a.send(protocol.KindRelease, nil)
 		} else {
 			a.checkIn(0)

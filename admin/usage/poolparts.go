@@ -25,7 +25,7 @@ func inForceWith(pool []*catalog.Item, i *catalog.Item, now int64) []*catalog.It
 }
 
 // partOf divides a need among the items of [inForceWith], so that their parts add up to it. The
-// longest-lasting item also gets what is missing, and the item that ends first gives up what is spare.
+// longest-lasting item also gets the shortfall, and the item that ends first gives up the surplus.
 func partOf(need uint64, items []*catalog.Item, i *catalog.Item) uint64 {
 	if len(items) == 0 {
 		return need

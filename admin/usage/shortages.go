@@ -27,7 +27,8 @@ func (r *Reader) shortages(i *catalog.Item, p Period, seats *demand) (s shortage
 	if seats == nil || s.OverQuota == 0 || s.Repeats {
 		return s
 	}
-	if last := dayAt(p.to) - 1; seats.inPeriod == nil {
+	if seats.inPeriod == nil {
+		last := dayAt(p.to) - 1
 		first := min(max(dayAt(p.from), engine.Day.At(r.beginning)), last)
 		seats.inPeriod = r.peak(seats.items, seats.overlapping, first, last)
 	}
