@@ -185,8 +185,9 @@ class Receiver:
 
 def unreadable(error: Exception) -> str:
     """Leaves out the id of the request, so that a dismissed failure stays the same."""
-    cause = error.user_message if isinstance(error, stripe.StripeError) else repr(error)
-    return f'Stripe can\'t be read ({cause}); check the key with "muster-stripe check"'
+    if not isinstance(error, stripe.StripeError):
+        return f"Stripe's answer is not understood ({error!r}); sell this order manually, and report the fault"
+    return f'Stripe can\'t be read ({error.user_message}); check the key with "muster-stripe check"'
 
 
 def main() -> None:

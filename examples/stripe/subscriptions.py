@@ -53,6 +53,11 @@ def plan_of(article: str, quantity: int | None) -> Facts:
     return {"line": "plan", "template": article, "articles": quantity or 1}
 
 
+def quantity_of(item: stripe.SubscriptionItem | stripe.InvoiceLineItem) -> int | None:
+    """None for a metered price: Stripe leaves the key out, and its library raises an error for a missing key."""
+    return getattr(item, "quantity", None)
+
+
 def is_proration(line: stripe.InvoiceLineItem) -> bool | None:
     """None for a line that charges no time of a subscription: a fee, or a credit."""
     if line.amount < 0 or not line.parent:
@@ -71,7 +76,7 @@ class Subscription:
         self.subscription = account.api.subscriptions.retrieve(order)
         self.doubts: list[str] = []
         items = sorted(self.subscription.items.auto_paging_iter(), key=lambda item: item.created)
-        articles = [(item, account.article(item.price)) for item in items if item.quantity != 0]
+        articles = [(item, account.article(item.price)) for item in items if quantity_of(item) != 0]
         licenses = [(item, article) for item, article in articles if article and article != NO_LICENSE]
         self.has_unmarked = any(article is None for _, article in articles)
         self.item = licenses[0][0] if licenses else None
@@ -86,7 +91,7 @@ class Subscription:
         The present plan counts at once, since Stripe may bill it later. After an invoice that brought no money, the
         plan of the last paid one counts.
         """
-        plan = plan_of(self.article, self.item.quantity) if self.item and self.article else None
+        plan = plan_of(self.article, quantity_of(self.item)) if self.item and self.article else None
         refund: Facts | None = None
         all_paid = True
         for bill in self._bills():
@@ -139,11 +144,12 @@ class Subscription:
         bills = []
         for line in invoice.lines.auto_paging_iter():  # Stripe lists the newest proration first
             prorated = is_proration(line)
-            if prorated is None or line.quantity == 0 or not line.pricing or not line.pricing.price_details:
+            details = getattr(line.pricing, "price_details", None)
+            if prorated is None or quantity_of(line) == 0 or not details:
                 continue
-            article = self.account.article(id_of(line.pricing.price_details.price))
+            article = self.account.article(id_of(details.price))
             if article and article != NO_LICENSE:
-                plan = plan_of(article, line.quantity)
+                plan = plan_of(article, quantity_of(line))
                 bills.append(Bill(invoice, plan, line.period.start, line.period.end, prorated))
         return min(bills, key=lambda bill: (bill.prorated, bill.plan["template"] != self.article), default=None)
 

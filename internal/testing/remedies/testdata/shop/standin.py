@@ -84,7 +84,7 @@ class Stripe:
             if not proration:
                 item["current_period_start"] = start
         line = {"object": "line_item", "id": "il_1", "amount": amount, "period": {"start": start, "end": end},
-                "parent": {"subscription_item_details": {"proration": proration}}, "quantity": item["quantity"],
+                "parent": {"subscription_item_details": {"proration": proration}}, "quantity": item.get("quantity", 7),
                 "pricing": {"price_details": {"price": item["price"]["id"]}}}
         usual = {"attempt_count": 1, "auto_advance": True, "due_date": None, "billing_reason": f"subscription_{reason}"}
         invoice = self.add("invoice", "in", status=status, subscription=subscription["id"], lines=listed([line]),

@@ -146,6 +146,21 @@ def test_refused_order_succeeds_after_the_advice(shop):
     assert plan["id"] not in undelivered(shop)
 
 
+def test_metered_price_has_no_quantity(shop):
+    stripe = shop.stripe
+    beside = stripe.subscribe("beside@example.org", "basic", "none")
+    metered = stripe.subscribe("metered@example.org", "basic")
+    other = stripe.subscribe("other@example.org", "")
+    for plan in beside, metered, other:
+        del plan["items"]["data"][-1]["quantity"]
+        stripe.invoice(plan, day(30))
+    stripe.invoice(beside, day(30), item=1)
+    del stripe.objects["/v1/invoices"][0]["lines"]["data"][0]["pricing"]["price_details"]
+    assert standing(shop, beside) == standing(shop, metered) == [("active", date(30), False)]
+    assert standing(shop, other) == []
+    assert other["id"] not in undelivered(shop)
+
+
 def test_other_goods_hold_up_no_license(shop):
     stripe = shop.stripe
     alone = stripe.checkout("hour@example.org", [stripe.price("", "one_time")], payment_intent=None)
