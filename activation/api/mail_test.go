@@ -247,10 +247,11 @@ func TestMailTexts(t *testing.T) {
 		t.Fatalf("%d original texts:\n%s", n, original)
 	}
 	for in, want := range map[string]string{
-		`{"subject": "", "text": "x"}`:                                 "subject has 0 characters",
-		`{"subject": "x", "text": " "}`:                                "text has 0 characters",
-		`{"subject": "x", "text": "{licence} is yours"}`:               "there are {license}",
-		`{"subject": "` + strings.Repeat("x", 201) + `", "text": "x"}`: "1 to 200",
+		`{"subject": "", "text": "x"}`:                                  "subject has 0 characters",
+		`{"subject": "x", "text": " "}`:                                 "text has 0 characters",
+		`{"subject": "x", "text": "{licence} is yours"}`:                "there are {license}",
+		`{"subject": "x", "text": "muster vendor private key\nKey: x"}`: "is a private key",
+		`{"subject": "` + strings.Repeat("x", 201) + `", "text": "x"}`:  "1 to 200",
 	} {
 		if got := b.refused(b.staff, localToken, "PUT", "mail-texts/license.issued", in, "invalid"); !strings.Contains(got, want) {
 			t.Errorf("%s: %q, want %q", in, got, want)

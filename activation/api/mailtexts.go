@@ -156,6 +156,9 @@ func checkLength(field, text string, most int) error {
 // inBraces is what seems to be a placeholder: a word in braces, or several words.
 var inBraces = regexp.MustCompile(`\{([^{}\s]*|[\pL\pN\p{Pd}\p{Zs}_]+)\}`)
 
+// privateKey finds the first line of a signing key, and of a key in PEM form.
+var privateKey = regexp.MustCompile(`muster vendor private key|BEGIN [A-Z ]*PRIVATE KEY`)
+
 func (t *NewMailText) check() error {
 	if err := checkLength("subject", t.Subject, subjectMax); err != nil {
 		return err
@@ -168,6 +171,9 @@ func (t *NewMailText) check() error {
 		names[i] = p.Name
 	}
 	for field, text := range map[string]string{"subject": t.Subject, "text": t.Text} {
+		if privateKey.MatchString(text) {
+			return web.Invalid(field, "this is a private key, which every customer would get; give the text of the email")
+		}
 		for _, name := range inBraces.FindAllString(text, -1) {
 			if !slices.Contains(names, name) {
 				return web.Invalid(field, "there is no placeholder %s; there are %s", name, strings.Join(names, " "))

@@ -155,3 +155,12 @@ func TestOrderWithoutAnArticleIsAllSold(t *testing.T) {
 	s.want("the last day", e.LastDay, "2027-06-30")
 	s.want("after a renewal", lastDays(s.amend(e, `"months": 12`)), "a 2028-03-31, b 2028-06-30")
 }
+
+func TestEarlierLastDayNamesTheItemsThatGoOn(t *testing.T) {
+	s := newShop(t)
+	e := s.amend(s.sell(`"template": "monthly"`), plugIn("2028-06-30"))
+	s.warns(s.amend(e, `"lastDay": "2027-01-10"`), "item plug-in does not end with the license", "Expiry=2027-01-10")
+	ended := s.amend(e, `"terms": {"Expiry": "2027-01-10"}`)
+	s.want("after that advice", lastDays(ended), "app 2027-01-10, plug-in 2027-01-10")
+	s.want("warnings", len(s.amend(e, `"lastDay": "2027-01-09"`).Warnings), 0)
+}

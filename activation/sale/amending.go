@@ -144,7 +144,8 @@ func (cl Clerk) conclude(tx *store.Tx, row *store.Row[Record], before Entitlemen
 			return nil, err
 		}
 	}
-	warnings := append(e.renewalWarnings(&before, a, cl.Unix()), e.Warnings(cl.Unix())...)
+	warnings := slices.Concat(e.renewalWarnings(&before, a, cl.Unix()), e.shorteningWarnings(&before, cl.Unix()),
+		e.Warnings(cl.Unix()))
 	if a.Preview {
 		answer.Entitlement.Warnings = warnings
 		return answer, e.addAdvice(answer, before.Items, cl.Unix())

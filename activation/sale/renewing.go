@@ -68,6 +68,21 @@ func (e *Record) checkDelivers(before *Entitlement, a *licenseEdit, at int64) er
 	return nil
 }
 
+// shorteningWarnings name the items that an earlier last day leaves running.
+func (e *Record) shorteningWarnings(before *Entitlement, at int64) (warnings []string) {
+	day := LastDay(e.Expires)
+	if day >= before.LastDay {
+		return nil
+	}
+	for _, item := range e.Items {
+		if own := spanOfItem(item); !isRevoked(item) && at < own.end && LastDay(own.Expiry) > day {
+			warnings = append(warnings, fmt.Sprintf("item %s does not end with the license, and keeps its last day %s; "+
+				"to end all items, give the term Expiry=%s", item["ItemId"], LastDay(own.Expiry), day))
+		}
+	}
+	return warnings
+}
+
 // renewalWarnings say what a paid change has not delivered.
 func (e *Record) renewalWarnings(before *Entitlement, a *licenseEdit, at int64) (warnings []string) {
 	if !a.sellsMore(before) {
