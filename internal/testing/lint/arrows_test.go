@@ -68,6 +68,7 @@ var arrows = map[string][]string{
 	"internal/notices":             {},
 	"internal/forecast":            {},
 	"internal/input":               {},
+	"internal/terminal":            {"internal/input"},
 	"internal/web":                 {"internal/accept", "internal/certificate", "internal/chain", "internal/input", "internal/notices", "internal/words"},
 	"internal/testing/browsertest": {},
 	"internal/certificate":         {"internal/files", "internal/input", "internal/notices", "internal/problems"},
