@@ -81,7 +81,7 @@ func Start(c Config) (*Server, error) {
 
 func (s *Server) open() (err error) {
 	var fresh bool
-	if s.store, fresh, err = store.Open(s.config.Data); err != nil {
+	if s.store, fresh, err = store.OpenLogged(s.config.Data, s.config.Log); err != nil {
 		return err
 	}
 	s.noteUpgrade()

@@ -35,12 +35,14 @@ type Freeing struct {
 	FreeMax  uint64    `json:"freeMax"`  // how many seats can be freed early in 30 days
 	FreeLeft uint64    `json:"freeLeft"` // how many seats can be freed early now
 	FreeNext time.Time `json:"freeNext"` // when one more seat can be freed; the year 1 if no freed seat counts now
+	// A seat that its device gives back early counts as freed, and stays taken if no more can be freed [DEV-6].
+	ReleasesCount bool `json:"releasesCount,omitempty"`
 }
 
 func freeingOf(c *engine.Core, item *catalog.Item) Freeing {
 	freed, again := c.FreedSeats(item)
 	most := item.FreeCapSeats()
-	return Freeing{most, most - min(freed, most), words.UnixTime(again)}
+	return Freeing{most, most - min(freed, most), words.UnixTime(again), item.ProtectsSeats()}
 }
 
 // UnusedSeats is how many seats were not used for some days.

@@ -95,6 +95,15 @@ func (m *Mix) sum() (sum float64) {
 	return sum
 }
 
+// Shares is the mix with weights that add up to 1.
+func (m *Mix) Shares() Mix {
+	sum := m.sum()
+	if sum == 0 {
+		return Mix{Report: 1}
+	}
+	return Mix{m.Report / sum, m.CheckIn / sum, m.Late / sum, m.Release / sum, m.New / sum}
+}
+
 // draw draws what to do; of an empty mix a report.
 func (m *Mix) draw() act {
 	if m.CheckIn+m.Late+m.Release+m.New == 0 {

@@ -159,6 +159,19 @@ func (s *Server) Ring() *license.KeyRing { return s.ring }
 // Options are how it was started last.
 func (s *Server) Options() ServerOptions { return s.options }
 
+// realThings are the variables by which a throwaway server would take what belongs to a real one [ACT-7].
+var realThings = []string{
+	"MUSTER_ACTIVATION_LINK", "MUSTER_LICENSE_FILE", "MUSTER_TRUST", "MUSTER_CONFIG", "MUSTER_BACKUP_DIR",
+	"MUSTER_DEVICE_ADDRESS", "MUSTER_REBIND",
+}
+
+func throwawayEnv() []string {
+	return slices.DeleteFunc(os.Environ(), func(variable string) bool {
+		name, _, _ := strings.Cut(variable, "=")
+		return slices.Contains(realThings, strings.ToUpper(name)) // Windows ignores the case
+	})
+}
+
 // Restart starts the process on the same directory, after it has ended.
 func (s *Server) Restart(o ServerOptions) (err error) {
 	host := cmp.Or(o.Host, "127.0.0.1")
@@ -173,7 +186,7 @@ func (s *Server) Restart(o ServerOptions) (err error) {
 	}, o.Args...)
 	args = append(slices.Clone(o.Under), args...)
 	cmd := exec.Command(args[0], args[1:]...)
-	cmd.Stderr = o.Stderr
+	cmd.Stderr, cmd.Env = o.Stderr, throwawayEnv()
 	child, err := StartChild(cmd, o.CPU, func(line string) bool {
 		if f := strings.Fields(line); len(f) == 2 && f[0] == "devices" {
 			s.addr = f[1]

@@ -31,6 +31,8 @@ type Options struct {
 	// Now and Reason are when a backup is restored, and why; [Restore] alone reads them.
 	Now    time.Time
 	Reason string
+	// Step is called with each step of [Verify], such as "reading the journal". It may be nil.
+	Step func(string)
 	// Alone says that no other node is asked: all entries of the log are final.
 	Alone bool
 	// Unsynced syncs the journal's files only when they are closed, so a crash of the machine may damage the directory.

@@ -3,6 +3,7 @@ package storage
 import (
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"log/slog"
 	"os"
@@ -21,7 +22,7 @@ func (d *Dir) Upgrade(s *Store, keep bool, now time.Time, log *slog.Logger) erro
 	log.Warn("this muster changes the format of the data directory: older ones can't open it any more",
 		"data", d.Path, "format", d.format)
 	if keep {
-		if err := d.backupInto(name, s, now); err != nil {
+		if err := d.backupInto(name, s, now, log); err != nil {
 			log.Error("no backup was made before the change of the format: the only way back to the older muster is a backup of your own",
 				"error", err)
 		} else {
@@ -32,7 +33,7 @@ func (d *Dir) Upgrade(s *Store, keep bool, now time.Time, log *slog.Logger) erro
 }
 
 // backupInto writes a backup to a file in the directory, if there is room for it.
-func (d *Dir) backupInto(name string, s *Store, now time.Time) error {
+func (d *Dir) backupInto(name string, s *Store, now time.Time, log *slog.Logger) error {
 	state, stateErr := treeBytes(d.file("state"))
 	journal, journalErr := treeBytes(d.file("journal"))
 	if err := errors.Join(stateErr, journalErr); err != nil {
@@ -46,7 +47,8 @@ func (d *Dir) backupInto(name string, s *Store, now time.Time) error {
 	if err != nil {
 		return err
 	}
-	err = d.Backup(f, s, now, func(read func()) error { read(); return nil })
+	log.Info("the upgrade backs up the data directory first", "megabytes", (state+journal)/1e6)
+	err = d.Backup(&logged{to: f, log: log, last: time.Now()}, s, now, func(read func()) error { read(); return nil })
 	if err == nil {
 		err = f.Sync()
 	}
@@ -54,6 +56,26 @@ func (d *Dir) backupInto(name string, s *Store, now time.Time) error {
 		return errors.Join(err, os.Remove(name+".new"))
 	}
 	return os.Rename(name+".new", name) // setFormat syncs the directory
+}
+
+// logEvery is the time between two lines about a long backup.
+const logEvery = 5 * time.Second
+
+// logged logs how much of the upgrade's backup is written.
+type logged struct {
+	to    io.Writer
+	log   *slog.Logger
+	last  time.Time
+	bytes int64
+}
+
+func (l *logged) Write(b []byte) (int, error) {
+	l.bytes += int64(len(b))
+	if time.Since(l.last) >= logEvery {
+		l.last = time.Now()
+		l.log.Info("the upgrade is still backing up", "writtenMegabytes", l.bytes/1e6)
+	}
+	return l.to.Write(b)
 }
 
 // treeBytes is how much the files below a directory take.

@@ -48,6 +48,12 @@ func Verify(path string, opt Options) (Found, error) {
 	return f, err
 }
 
+func (o *Options) step(name string) {
+	if o.Step != nil {
+		o.Step(name)
+	}
+}
+
 func unchecked(err error) error { return fmt.Errorf("%w: %w", ErrUnchecked, err) }
 
 func verifyDir(d *Dir, opt Options) (f Found, err error) {
@@ -82,6 +88,7 @@ func verifyDir(d *Dir, opt Options) (f Found, err error) {
 		return f, err
 	}
 	opt.Core.Server, opt.Core.TokenKey, opt.Replicated = identity.Public, identity.TokenKey, d.Replicated
+	opt.step("copying the state")
 	copied, err := copyState(state, filepath.Dir(filepath.Clean(path)))
 	if err != nil {
 		return f, err
@@ -122,7 +129,9 @@ func verify(opt Options, m Media, pages Pages, memory *allowance) (f Found, err 
 			return f, fmt.Errorf("manifest in %s: table %d has %d rows on %d pages: damaged", m.Manifest, t, last.rows[t], len(marks))
 		}
 	}
+	opt.step("checking the state")
 	broken := s.load(last, m.Manifest)
+	opt.step("checking the journal")
 	var walked error
 	end := uint64(0)
 	if options := (journal.Options{Disk: m.Journal}); opt.Replicated {

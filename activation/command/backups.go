@@ -3,9 +3,9 @@ package command
 import (
 	"encoding/json"
 	"fmt"
-	"text/tabwriter"
 
 	"muster/internal/backups"
+	"muster/internal/terminal"
 )
 
 var backupsGroup = group{"backups", "Let the server back itself up, by schedule or now", []verb{
@@ -21,7 +21,7 @@ var backupsGroup = group{"backups", "Let the server back itself up, by schedule 
 }}
 
 // printBackups prints the schedule, and then the files.
-func printBackups(w *tabwriter.Writer, answer []byte) error {
+func printBackups(w *terminal.Table, answer []byte) error {
 	var list map[string]json.RawMessage
 	if err := json.Unmarshal(answer, &list); err != nil {
 		return err
@@ -35,8 +35,5 @@ func printBackups(w *tabwriter.Writer, answer []byte) error {
 		}
 	}
 	fmt.Fprintln(w)
-	if err := printRows(w, list["files"], []string{"name", "bytes"}); err != nil {
-		return err
-	}
-	return w.Flush()
+	return printRows(w, list["files"], []string{"name", "bytes"})
 }

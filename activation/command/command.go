@@ -15,7 +15,6 @@ import (
 	"net/url"
 	"slices"
 	"strings"
-	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -23,21 +22,20 @@ import (
 
 	"muster/activation"
 	"muster/activation/api"
+	"muster/internal/cli"
 	"muster/internal/input"
 	"muster/internal/outbound"
 	"muster/internal/remote"
+	"muster/internal/terminal"
 	"muster/internal/web"
 	"muster/license/issue"
 )
 
-// server is the one that these commands talk to.
-var server = remote.Program{Name: "muster-vendor", Env: "MUSTER_VENDOR", URLFile: activation.URLFile, TokenFile: activation.TokenFile, CertFile: activation.CertFile, CertPathFile: activation.CertPathFile, ServiceData: serviceData}
+// Server is the one that these commands talk to.
+var Server = remote.Program{Name: "muster-vendor", Env: "MUSTER_VENDOR", URLFile: activation.URLFile, TokenFile: activation.TokenFile, CertFile: activation.CertFile, CertPathFile: activation.CertPathFile, ServiceData: serviceData}
 
 // serviceData is the data directory of the service that docs/ACTIVATION.md sets up.
 const serviceData = "/var/lib/muster-vendor"
-
-// Service finds the installed activation server.
-func Service() remote.Service { return server.Service() }
 
 // DataDefault is the data directory unless another one is named.
 const DataDefault = "./muster-vendor-data"
@@ -61,6 +59,7 @@ type verb struct {
 	alone        string        // field of the answer that the flag --FIELD-only prints; "" for none
 	rows         string        // field of the answer with a list
 	columns      []string      // fields that are shown of each row; of an object all are
+	optional     []string      // of the columns, those that a narrow terminal leaves out, the least useful first
 	others       string        // field with a second list, which is shown if it has rows
 	otherColumns []string
 	text         bool   // the answer is no JSON
@@ -74,8 +73,10 @@ type verb struct {
 	outdated func(before, object map[string]any)
 	// check refuses what the server would do, and the person did not mean; nil checks nothing.
 	check func(ctx context.Context, client *remote.Client, object map[string]any) error
+	// asks is the question at a prompt; nil for a verb that does no lasting harm.
+	asks question
 	// table prints an answer that has lists within lists; nil prints rows or an object.
-	table func(w *tabwriter.Writer, answer []byte) error
+	table func(w *terminal.Table, answer []byte) error
 	// note returns lines for the standard error about the answer to a request; nil has none.
 	note func(object map[string]any, answer []byte) string
 }
@@ -90,29 +91,32 @@ type group struct {
 // right so far.
 func Add(root *cobra.Command, began func()) {
 	for _, g := range groups {
-		parent := &cobra.Command{
-			Use: g.use, Short: g.short, Args: remote.OnlyCommands,
-			RunE: func(c *cobra.Command, _ []string) error { return c.Help() },
-		}
+		parent := cli.Parent(g.use, g.short)
 		for i := range g.verbs {
-			parent.AddCommand(g.verbs[i].command(began))
+			parent.AddCommand(g.verbs[i].command(g.use, began))
 		}
 		if what, ok := tables[g.use]; ok {
 			parent.AddCommand(importCommand(g.use, what, began))
 		}
 		root.AddCommand(parent)
 	}
-	for i := range single {
-		root.AddCommand(single[i].command(began))
+	for _, v := range single {
+		c := v.command("", began)
+		if v.method == http.MethodGet && v.rows != "" { // "audit list", as in muster
+			v.use = "list"
+			list := v.command("", began)
+			list.Hidden = true
+			c.AddCommand(list)
+		}
+		root.AddCommand(c)
 	}
 }
 
-func (v *verb) command(began func()) *cobra.Command {
+func (v *verb) command(group string, began func()) *cobra.Command {
 	a := &connection{}
 	c := &cobra.Command{Use: v.use, Short: v.short, Args: cobra.ExactArgs(len(strings.Fields(v.use)) - 1)}
 	c.RunE = func(c *cobra.Command, args []string) error {
 		began()
-		a.DataGiven = c.Flags().Changed("data")
 		return v.run(c, a, args)
 	}
 	for _, f := range v.fields {
@@ -135,7 +139,18 @@ func (v *verb) command(began func()) *cobra.Command {
 		f.Bool(v.alone+"-only", false, "print only the "+v.alone+", as for a file or a script")
 	}
 	a.addFlags(f)
+	a.complete(c, group)
+	if v.method == http.MethodPut && strings.Contains(v.path, "%s") {
+		cli.NamesNew(c)
+	}
+	if v.asks != nil {
+		cli.Asks(c, "first")
+	}
 	return c
+}
+
+func (a *connection) connect(c *cobra.Command) (*remote.Client, error) {
+	return cli.Connect(c, &Server, a.Flags)
 }
 
 func (a *connection) addFlags(f *pflag.FlagSet) {
@@ -155,7 +170,7 @@ func (v *verb) run(c *cobra.Command, a *connection, args []string) error {
 	if v.argument != "" {
 		object[v.argument], args = args[len(args)-1], args[:len(args)-1]
 	}
-	client, err := server.Connect(c.Context(), a.Flags)
+	client, err := a.connect(c)
 	if err != nil {
 		return err
 	}
@@ -170,14 +185,18 @@ func (v *verb) run(c *cobra.Command, a *connection, args []string) error {
 			return err
 		}
 	}
+	if err := (&request{v, c, client, args, object}).confirm(); err != nil {
+		return v.withFlag(c, err)
+	}
+	notice := terminal.Wrapping(c.ErrOrStderr())
 	if err := v.send(c, client, v.pathFor(c, args), object); err != nil {
 		return v.withFlag(c, err)
 	}
 	for _, line := range append(v.doubts(c), kept...) {
-		fmt.Fprintln(c.ErrOrStderr(), line)
+		fmt.Fprintln(notice, line)
 	}
 	if v.note != nil {
-		fmt.Fprint(c.ErrOrStderr(), v.note(object, client.Raw))
+		fmt.Fprint(notice, v.note(object, client.Raw))
 	}
 	return v.show(c, a, client)
 }
@@ -199,7 +218,11 @@ func isOn(c *cobra.Command, flag string) bool { return c.Flag(flag).Value.String
 // show prints the answer in the form that was asked for.
 func (v *verb) show(c *cobra.Command, a *connection, client *remote.Client) error {
 	switch {
-	case a.json || v.text:
+	case a.json && v.text:
+		return cli.Print(c, cli.Fields{"text": string(client.Raw)}, "")
+	case a.json:
+		return cli.PrintAnswer(c, client.Raw)
+	case v.text:
 		_, err := c.OutOrStdout().Write(client.Raw)
 		return err
 	case v.portalPath != "":
@@ -207,7 +230,7 @@ func (v *verb) show(c *cobra.Command, a *connection, client *remote.Client) erro
 	case v.alone != "" && isOn(c, v.alone+"-only"):
 		return printField(c, "", v.alone, client.Raw)
 	}
-	return v.print(c, client.Raw)
+	return v.print(terminal.NewTable(c.OutOrStdout()), client.Raw)
 }
 
 func (v *verb) send(c *cobra.Command, client *remote.Client, path string, object map[string]any) error {

@@ -3,13 +3,14 @@ package command
 import (
 	"strings"
 	"testing"
-	"text/tabwriter"
+
+	"muster/internal/terminal"
 )
 
 // An object in a list takes one line, so a key file in it has to stay out.
 func TestObjectsInLists(t *testing.T) {
 	var out strings.Builder
-	w := tabwriter.NewWriter(&out, 0, 0, 2, ' ', 0)
+	w := terminal.NewTable(&out)
 	if err := printObject(w, "", []byte(`{"keys": [{"id": "ab", "public": "muster vendor key\nVendor: Acme\n"}, {"id": "cd"}]}`)); err != nil {
 		t.Fatal(err)
 	}
@@ -26,7 +27,7 @@ func TestUseShowsIdleSeats(t *testing.T) {
 	answer := `{"items": [{"id": "cad", "seats": {"holders": [
 		{"label": "old PC", "lastSeen": "2026-11-23T09:00:00Z", "idleSeconds": 180},
 		{"label": "new PC", "lastSeen": "2026-11-23T09:00:00Z"}]}}]}`
-	if err := printUse(tabwriter.NewWriter(&out, 0, 0, 2, ' ', 0), []byte(answer)); err != nil {
+	if err := (&verb{table: printUse}).print(terminal.NewTable(&out), []byte(answer)); err != nil {
 		t.Fatal(err)
 	}
 	got := out.String()

@@ -3,12 +3,12 @@ package command
 import (
 	"encoding/json"
 	"fmt"
-	"text/tabwriter"
 
 	"muster/activation/api"
+	"muster/internal/terminal"
 )
 
-func printErasure(w *tabwriter.Writer, answer []byte) error {
+func printErasure(w *terminal.Table, answer []byte) error {
 	var e api.Erasure
 	if err := json.Unmarshal(answer, &e); err != nil {
 		return err

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"text/tabwriter"
 	"time"
 
 	"muster/activation/api"
+	"muster/internal/terminal"
 	"muster/internal/words"
 )
 
@@ -16,7 +16,8 @@ var hosted = field{"hosted", "hosted", truth, "a host of yours serves it: buyers
 var hostGroup = group{"host", "Connect your own license servers, which serve hosted licenses", []verb{
 	{use: "list", short: "List the hosts, and how many licenses have not arrived there",
 		method: "GET", path: "hosts", note: noteUnplaced,
-		rows: "hosts", columns: []string{"name", "up", "closed", "licenses", "waiting", "items", "itemsMax", "error"}},
+		rows: "hosts", columns: []string{"name", "up", "closed", "licenses", "waiting", "items", "itemsMax", "error"},
+		optional: []string{"itemsMax", "items"}},
 	{use: "add NAME", short: "Connect a muster server or cluster, or give a host other addresses or another token",
 		method: "PUT", path: "hosts/%s", trust: true, fields: []field{
 			{"address", "urls", list, "address of its portal; of a cluster, one for each node (repeatable; required)"},
@@ -29,7 +30,8 @@ var hostGroup = group{"host", "Connect your own license servers, which serve hos
 	{use: "set NAME", short: "Close a host for new sales, or open it", method: "PATCH", path: "hosts/%s", fields: []field{
 		{"closed", "closed", truth, "it gets no new sales; --closed=false opens it"},
 	}},
-	{use: "remove NAME", short: "Remove a host that serves no license", method: "DELETE", path: "hosts/%s"},
+	{use: "remove NAME", short: "Remove a host that serves no license", method: "DELETE", path: "hosts/%s",
+		asks: about("Remove the host %s? Revoke its token on the host afterwards.")},
 }}
 
 var logoGroup = group{"logo", "Set the logo of the customers' portal", []verb{
@@ -73,12 +75,13 @@ func noteSurplus(_ map[string]any, answer []byte) (note string) {
 }
 
 // printUse prints the items of a hosted license, and then its devices.
-func printUse(w *tabwriter.Writer, answer []byte) error {
+func printUse(w *terminal.Table, answer []byte) error {
 	var use api.HostedUse
 	if err := json.Unmarshal(answer, &use); err != nil {
 		return err
 	}
 	devices := ""
+	w.Optional = []string{"LAST SEEN"}
 	fmt.Fprintln(w, "ITEM\tUSED\tQUOTA\tUNIT")
 	for _, it := range use.Items {
 		fmt.Fprintf(w, "%s\t%d\t%d\t%s\n", it.ID, it.Used, it.Quota, it.Unit)
@@ -93,7 +96,7 @@ func printUse(w *tabwriter.Writer, answer []byte) error {
 	if devices != "" {
 		fmt.Fprint(w, "\nITEM\tDEVICE\tLAST SEEN\tLABEL\tSTATE\n", devices)
 	}
-	return w.Flush()
+	return nil
 }
 
 // otherDelivery removes the way of delivery that a template had, if the flags name another one.

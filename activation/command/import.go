@@ -2,21 +2,21 @@ package command
 
 import (
 	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"slices"
 	"strings"
-	"text/tabwriter"
 	"unicode"
 
 	"github.com/spf13/cobra"
 
 	"muster/activation/api"
+	"muster/internal/cli"
 	"muster/internal/input"
 	"muster/internal/remote"
+	"muster/internal/terminal"
 	"muster/internal/words"
 )
 
@@ -36,32 +36,55 @@ func importCommand(group, what string, began func()) *cobra.Command {
 	c := &cobra.Command{Use: "import FILE|-", Short: "Import a CSV table of " + what, Args: cobra.ExactArgs(1)}
 	c.RunE = func(c *cobra.Command, args []string) error {
 		began()
-		t.DataGiven = c.Flags().Changed("data")
 		return t.run(c, args[0])
 	}
 	f := c.Flags()
-	f.BoolVar(&t.preview, "preview", false, "only show each row as it would be imported")
+	f.BoolVar(&t.preview, "preview", false, "show each row as it would be imported, and change nothing")
 	f.String("header", "", "line of the titles, or none (default: it is looked for)")
 	f.String("columns", "", columnsHelp(group))
 	if group == "entitlement" {
 		f.BoolVar(&t.noMail, "no-mail", false, "send no activation codes to the customers")
 	}
 	t.addFlags(f)
-	return c
+	return cli.Asks(c, "first")
 }
 
 var errRefusedRows = errors.New("the table can't be imported as it is; see the lines above")
 
 func (t *tableImport) run(c *cobra.Command, file string) error {
+	table, err := input.FileOrStdin(file, c.InOrStdin(), api.ImportMax)
+	if err != nil {
+		return err
+	}
+	client, err := t.connect(c)
+	if err != nil {
+		return err
+	}
+	client.WaitFor(api.ImportTimeMax)
+	if !t.preview && cli.WillAsk(c) {
+		preview := *t
+		preview.preview, preview.json = true, false
+		if err := preview.show(c, client, table, c.ErrOrStderr()); err != nil {
+			return err
+		}
+		if err := cli.Confirm(c, "Import this table?"); err != nil {
+			return err
+		}
+	}
+	return t.show(c, client, table, c.OutOrStdout())
+}
+
+// show sends the table, and prints the answer.
+func (t *tableImport) show(c *cobra.Command, client *remote.Client, table []byte, out io.Writer) error {
 	done := api.Imported{Mails: -1} // a server of 1.0.0 does not count them
-	answer, err := t.send(c, file, &done)
+	err := client.Send(c.Context(), http.MethodPost, t.path(c), "text/csv", table, &done)
 	if err != nil {
 		return err
 	}
 	if t.json {
-		_, err = c.OutOrStdout().Write(answer)
+		_, err = out.Write(client.Raw)
 	} else {
-		err = t.print(c.OutOrStdout(), &done)
+		err = t.print(out, &done)
 	}
 	if err == nil && done.Refused+len(done.Doubts) > 0 {
 		return errRefusedRows
@@ -69,16 +92,7 @@ func (t *tableImport) run(c *cobra.Command, file string) error {
 	return err
 }
 
-func (t *tableImport) send(c *cobra.Command, file string, done *api.Imported) (json.RawMessage, error) {
-	table, err := input.FileOrStdin(file, c.InOrStdin(), api.ImportMax)
-	if err != nil {
-		return nil, err
-	}
-	client, err := server.Connect(c.Context(), t.Flags)
-	if err != nil {
-		return nil, err
-	}
-	client.WaitFor(api.ImportTimeMax)
+func (t *tableImport) path(c *cobra.Command) string {
 	path := remote.Path(t.group+"-import") + remote.Query(c.Flags(), "header", "columns")
 	if t.preview {
 		path += "&dryRun=yes"
@@ -86,12 +100,12 @@ func (t *tableImport) send(c *cobra.Command, file string, done *api.Imported) (j
 	if t.noMail {
 		path += "&noMail=yes"
 	}
-	err = client.Send(c.Context(), http.MethodPost, path, "text/csv", table, done)
-	return client.Raw, err
+	return path
 }
 
 func (t *tableImport) print(out io.Writer, done *api.Imported) error {
-	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	w := terminal.NewTable(out)
+	w.Optional = []string{"FIRST DAY", "NUMBER", "QUANTITY", "MAIL TO"}
 	outcome := "imported"
 	if t.preview {
 		outcome = "nothing is imported yet"

@@ -3,31 +3,34 @@ package command
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"net/http"
 	"strings"
-	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
 	"muster/activation/api"
 	"muster/internal/input"
 	"muster/internal/itemwords"
+	"muster/internal/terminal"
 	"muster/internal/web/pages"
 )
 
 // print prints an answer as people read it.
-func (v *verb) print(c *cobra.Command, answer []byte) error {
+func (v *verb) print(w *terminal.Table, answer []byte) error {
 	if len(answer) == 0 {
 		if v.method != http.MethodGet {
-			fmt.Fprintln(c.OutOrStdout(), "done")
+			fmt.Fprintln(w, "done")
 		}
-		return nil
+		return w.Flush()
 	}
-	w := tabwriter.NewWriter(c.OutOrStdout(), 0, 0, 2, ' ', 0)
+	for _, name := range v.optional {
+		w.Optional = append(w.Optional, titleOf(name))
+	}
 	if v.table != nil {
-		return v.table(w, answer)
+		return errors.Join(v.table(w, answer), w.Flush())
 	}
 	if v.rows == "" {
 		if err := printObject(w, "", answer); err != nil {
@@ -62,14 +65,14 @@ func printField(c *cobra.Command, prefix, name string, answer []byte) error {
 }
 
 // printRows prints some fields of each object of a list.
-func printRows(w *tabwriter.Writer, list json.RawMessage, columns []string) error {
+func printRows(w *terminal.Table, list json.RawMessage, columns []string) error {
 	var rows []map[string]json.RawMessage
 	if err := json.Unmarshal(list, &rows); err != nil {
 		return err
 	}
 	titles := make([]string, len(columns))
 	for i, name := range columns {
-		titles[i] = strings.ToUpper(pages.Words(name))
+		titles[i] = titleOf(name)
 	}
 	fmt.Fprintln(w, strings.Join(titles, "\t"))
 	for _, row := range rows {
@@ -82,6 +85,8 @@ func printRows(w *tabwriter.Writer, list json.RawMessage, columns []string) erro
 	return nil
 }
 
+func titleOf(field string) string { return strings.ToUpper(pages.Words(field)) }
+
 // plainField is a value as people read it. A last day that stands for "never" gets words; other days stay as flags
 // take them.
 func plainField(name string, value json.RawMessage) string {
@@ -93,7 +98,7 @@ func plainField(name string, value json.RawMessage) string {
 }
 
 // printObject prints the fields of an object in their order, one a line.
-func printObject(w *tabwriter.Writer, indent string, object []byte) error {
+func printObject(w *terminal.Table, indent string, object []byte) error {
 	return input.EachMember(object, func(name string, value json.RawMessage) error {
 		title := indent + pages.Words(name)
 		if value[0] == '{' {

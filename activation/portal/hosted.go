@@ -67,11 +67,3 @@ func deliveryIn(form url.Values) (devices, hosted bool) {
 	chosen := api.Delivery(form.Get("for"))
 	return chosen == api.ForDevices, chosen == api.Hosted
 }
-
-// hostedEffect says what a new state does to a hosted license.
-func hostedEffect(s api.State) string {
-	if s == api.Active {
-		return "Programs go on by themselves, with the same activation code."
-	}
-	return "Programs stop at their next contact, and offline when their grants end."
-}

@@ -20,19 +20,14 @@ type step struct {
 }
 
 var (
-	handOut = step{State: api.Active, Yes: "Hand it out", Ask: "Hand this license out?",
-		Effect: "From now on its code opens it."}
-	resume = step{State: api.Active, Yes: "Make it active again", Ask: "Make this license active again?",
-		Effect: "If it was revoked, its next license file is in force again."}
+	handOut = step{State: api.Active, Yes: "Hand it out", Ask: "Hand this license out?"}
+	resume  = step{State: api.Active, Yes: "Make it active again", Ask: "Make this license active again?"}
 	suspend = step{State: api.Suspended, Yes: "Suspend", Ask: "Suspend this license?",
-		For:    "A pause, such as for an open invoice. You can make it active again.",
-		Effect: "The customer can’t activate or move it. A server that has it goes on working."}
+		For: "A pause, such as for an open invoice. You can make it active again."}
 	revoke = step{State: api.Revoked, Yes: "Revoke", Ask: "Revoke this license?", Danger: true,
-		For:    "After a refund or misuse. You can make it active again.",
-		Effect: "Devices are refused as soon as the customer’s server imports the next license file."}
+		For: "After a refund or misuse. You can make it active again."}
 	end = step{State: api.Ended, Yes: "End", Ask: "End this license today?", Danger: true,
-		For:    "The contract is over. A renewal starts it again.",
-		Effect: "Today becomes its last day when the customer’s server imports the next license file."}
+		For: "The contract is over. A renewal starts it again."}
 )
 
 // nextStates are the states that a license can be given.
@@ -42,15 +37,7 @@ func nextStates(e api.Entitlement) []step {
 		api.Revoked: {resume}, api.Ended: {revoke},
 	}[e.State]
 	for i := range steps {
-		switch {
-		case e.Hosted && e.State != api.Draft:
-			steps[i].Effect = hostedEffect(steps[i].State)
-		case steps[i].State == api.Active:
-		case e.Devices:
-			steps[i].Effect = "No more device licenses are issued. Those that were issued work until their last day."
-		case e.Revision == 0:
-			steps[i].Effect = "The customer can’t activate it."
-		}
+		steps[i].Effect = e.EffectOf(steps[i].State)
 	}
 	return steps
 }

@@ -66,6 +66,7 @@ type Restoring struct {
 	Replace bool            // a database that is there is set aside, and not refused
 	Check   func(*Tx) error // looks at what this package does not know
 	Change  func(*Tx) error // changes what must not go on as it was
+	Step    func(string)    // is called when the copy begins; may be nil
 }
 
 // databaseOf is a data directory as package inplace sees it. A restore replaces only the database, with the logs that
@@ -101,6 +102,9 @@ func Restore(ctx context.Context, backup, dir string, how Restoring) (before str
 	if len(there) > 0 && !how.Replace {
 		return "", fmt.Errorf("there is a database already, or a part of one: %s; name a new directory, "+
 			"or say --replace; the old database is then kept", filepath.Join(dir, there[0]))
+	}
+	if how.Step != nil {
+		how.Step("copying the database")
 	}
 	before, err = database.Restore(func(folder string) error { return how.copy(ctx, backup, filepath.Join(folder, File)) })
 	if err != nil {

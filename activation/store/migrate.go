@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"log/slog"
 	"os"
 	"path/filepath"
 
@@ -19,7 +20,7 @@ var migrationFiles embed.FS
 
 // migrate applies the migrations that the database of a directory lacks, all of them or none. The return value says from
 // which format it came, 0 for a new database; it is nil if nothing was to be done.
-func migrate(db *sql.DB, dir string, vault Vault) (*Upgrade, error) {
+func migrate(db *sql.DB, dir string, vault Vault, log *slog.Logger) (*Upgrade, error) {
 	names, err := fs.Glob(migrationFiles, "migrations/*.sql") // in alphabetical order
 	if err != nil {
 		return nil, err
@@ -34,20 +35,23 @@ func migrate(db *sql.DB, dir string, vault Vault) (*Upgrade, error) {
 	if u.From == u.To {
 		return nil, nil
 	}
-	if u.From > 0 {
-		u.Backup, u.Err = keepFormer(dir, u.From)
+	if u.From == 0 {
+		return u, u.apply(db, dir, vault, names, slog.New(slog.DiscardHandler))
 	}
-	return u, u.apply(db, dir, vault, names[u.From:])
+	log.Info("the upgrade backs up the database first", "from", u.From, "to", u.To)
+	u.Backup, u.Err = keepFormer(dir, u.From)
+	return u, u.apply(db, dir, vault, names[u.From:], log)
 }
 
 // apply runs migrations in one transaction, with the number of the format that they make.
-func (u *Upgrade) apply(db *sql.DB, dir string, vault Vault, names []string) error {
+func (u *Upgrade) apply(db *sql.DB, dir string, vault Vault, names []string, log *slog.Logger) error {
 	tx, err := db.Begin()
 	if err != nil {
 		return err
 	}
 	defer func() { _ = tx.Rollback() }() // after a commit it does nothing
-	for _, name := range names {
+	for i, name := range names {
+		log.Info("the upgrade migrates the database", "step", i+1, "steps", len(names))
 		text, err := migrationFiles.ReadFile(name)
 		if err != nil {
 			return err

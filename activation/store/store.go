@@ -5,6 +5,7 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -42,6 +43,11 @@ type Store struct {
 // Open opens the database of a directory, and makes both if they are not there. fresh says
 // that it was made.
 func Open(dir string) (s *Store, fresh bool, err error) {
+	return OpenLogged(dir, slog.New(slog.DiscardHandler))
+}
+
+// OpenLogged is [Open] that logs each step of an upgrade, which takes long for a large database.
+func OpenLogged(dir string, log *slog.Logger) (s *Store, fresh bool, err error) {
 	if err := files.MakeDir(files.OS{}, dir); err != nil {
 		return nil, false, files.ExplainSandbox(dir, err)
 	}
@@ -53,7 +59,7 @@ func Open(dir string) (s *Store, fresh bool, err error) {
 		return nil, false, err
 	}
 	s = &Store{path: filepath.Join(dir, File), lock: lock, small: files.NewCopies(dir, vaultFile), places: places{}}
-	if fresh, err = s.open(dir); err != nil {
+	if fresh, err = s.open(dir, log); err != nil {
 		return nil, false, errors.Join(err, s.Close())
 	}
 	return s, fresh, nil
@@ -74,7 +80,7 @@ func lockDir(dir string) (files.DirLock, error) {
 	return lock, nil
 }
 
-func (s *Store) open(dir string) (fresh bool, err error) {
+func (s *Store) open(dir string, log *slog.Logger) (fresh bool, err error) {
 	if s.Vault, err = openVault(filepath.Join(dir, vaultFile)); err != nil {
 		return false, err
 	}
@@ -84,7 +90,7 @@ func (s *Store) open(dir string) (fresh bool, err error) {
 	if s.writing, err = newPool(s.path, "rwc", 1); err != nil {
 		return false, err
 	}
-	changed, err := migrate(s.writing.db, dir, s.Vault)
+	changed, err := migrate(s.writing.db, dir, s.Vault, log)
 	if err != nil {
 		return false, fmt.Errorf("%s: %w", s.path, err)
 	}

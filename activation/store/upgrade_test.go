@@ -3,6 +3,7 @@ package store
 import (
 	"fmt"
 	"io/fs"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
@@ -26,7 +27,7 @@ func inFormat(t *testing.T, format int, statements ...string) (dir string) {
 		t.Fatal(err)
 	}
 	defer db.Close()
-	if err := (&Upgrade{To: format}).apply(db, dir, Vault{}, names[:format]); err != nil {
+	if err := (&Upgrade{To: format}).apply(db, dir, Vault{}, names[:format], slog.New(slog.DiscardHandler)); err != nil {
 		t.Fatal(err)
 	}
 	const customer = `INSERT INTO customers (doc) VALUES ('{"organization": "200001", "name": "Acme"}');`

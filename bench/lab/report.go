@@ -17,6 +17,7 @@ import (
 
 	"muster/bench"
 	"muster/internal/build"
+	"muster/internal/terminal"
 	"muster/internal/uplot"
 )
 
@@ -182,7 +183,7 @@ func show(m *Measure, of func(*Figures) float64, text func(float64) string) stri
 
 // Print writes the medians as a table, and what follows from them.
 func (r *Report) Print(out io.Writer) {
-	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', tabwriter.AlignRight)
+	w, end := tableFor(out)
 	rounds := 0
 	for _, m := range r.Measures {
 		rounds = max(rounds, len(m.Rounds))
@@ -193,15 +194,16 @@ func (r *Report) Print(out io.Writer) {
 	for _, c := range columns {
 		fmt.Fprintf(w, "\t%s", c.name)
 	}
-	fmt.Fprintln(w, "\t")
+	fmt.Fprintln(w, end)
 	for _, m := range r.Measures {
 		fmt.Fprint(w, m.Name)
 		for _, c := range columns {
 			fmt.Fprintf(w, "\t%s", show(m, c.of, c.show))
 		}
-		fmt.Fprintln(w, "\t")
+		fmt.Fprintln(w, end)
 	}
 	w.Flush()
+	out = terminal.Wrapping(out)
 	for _, m := range r.Measures {
 		if text := m.troubles(); text != "" {
 			fmt.Fprintf(out, "%s: %s\n", m.Name, text)
@@ -210,6 +212,22 @@ func (r *Report) Print(out io.Writer) {
 	for _, n := range r.Notes {
 		fmt.Fprintln(out, n)
 	}
+}
+
+// wide is the width of a terminal that has room for all columns.
+const wide = 160
+
+// tableFor aligns numbers to the right, unless a terminal needs a table that fits. end closes each row.
+func tableFor(out io.Writer) (w interface {
+	io.Writer
+	Flush() error
+}, end string) {
+	if width := terminal.Width(out); width == 0 || width >= wide {
+		return tabwriter.NewWriter(out, 0, 0, 2, ' ', tabwriter.AlignRight), "\t"
+	}
+	table := terminal.NewTable(out)
+	table.Optional = []string{"p90", "p99.9", "max"}
+	return table, ""
 }
 
 // troubles lists what was not answered as asked for in all rounds, "" if there is

@@ -1,6 +1,7 @@
 package lab
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -94,13 +95,29 @@ func (s *Site) options(out io.Writer, args ...string) bench.ServerOptions {
 		model = []license.Field{{Name: "ChargeWay", Value: "concurrent-device"}, {Name: "OveruseBudget", Value: "0"}}
 	}
 	return bench.ServerOptions{
-		Binary: s.Muster, Dir: s.Dir, CPU: cpu, Stderr: os.Stderr, Args: slices.Concat(oneAddress, args, s.Args),
+		Binary: s.Muster, Dir: s.Dir, CPU: cpu, Stderr: serverLog{os.Stderr}, Args: slices.Concat(oneAddress, args, s.Args),
 		Items: [][]license.Field{append([]license.Field{
 			{Name: "ItemId", Value: "seats"}, {Name: "Product", Value: benchProduct}, {Name: "Modules", Value: benchModule},
 			{Name: "Quota", Value: "1000000000"},
 			{Name: "Start", Value: now.AddDate(0, 0, -1).Format(time.DateOnly)}, {Name: "Expiry", Value: now.AddDate(1, 0, 0).Format(time.DateOnly)},
 		}, model...)},
 	}
+}
+
+// serverLog leaves out the alert about the limit of use by device, which every large fleet reaches. It asks for no action
+// on a throwaway server.
+type serverLog struct{ io.Writer }
+
+func (w serverLog) Write(text []byte) (int, error) {
+	for line := range bytes.Lines(text) {
+		if bytes.Contains(line, []byte("rule=limit subject=device_use")) {
+			continue
+		}
+		if _, err := w.Writer.Write(line); err != nil {
+			return 0, err
+		}
+	}
+	return len(text), nil
 }
 
 // Do runs the workload and audits it. An error without a report means that it

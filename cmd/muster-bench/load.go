@@ -17,7 +17,9 @@ import (
 	"muster/bench/lab"
 	"muster/bench/pace"
 	"muster/client"
+	"muster/internal/cli"
 	"muster/internal/input"
+	"muster/internal/terminal"
 )
 
 // loadFlags are the flags of a workload. They override its file.
@@ -39,20 +41,22 @@ func (p *program) loadCommand() *cobra.Command {
 	var o output
 	cmd := &cobra.Command{
 		Use: "load", Args: cobra.NoArgs,
-		Short: "Put a server under load: a fleet of devices, a fixed rate, a fixed depth, or the highest rate it can serve",
+		Short: "Put a server under load: a fleet of devices, a fixed rate, or the highest rate it can serve",
+		Long: `load starts its own server with an invented license, simulates devices, and checks that every use was counted.
+
+With --key it loads a running server instead. Its devices then take real seats, under some licenses for a year, and
+their uses count. It says beforehand what it will spend. It refuses a load that would use up a quota, unless you give --yes.`,
 		Example: `  muster-bench load --devices 1000000
-  muster-bench load --devices 100000 --way connection --one-address --first-contact
   muster-bench load --rate 50000 --ramp 10s --hold 60s --html report.html
-  muster-bench load --depth 128 --connections 50 --per-record 16
   muster-bench load --find-p99 10ms
-  muster-bench load --file workload.yaml --key @project.key --product Scanner --module QR \
-    --admin http://license.example:48080 --token-file admin.token`,
+  muster-bench load --devices 100000 --way connection --one-address --first-contact
+  muster-bench load --devices 50 --key @test.key --product Scanner --module QR`,
 	}
 	f := cmd.Flags()
 	l.flags(f)
 	s.flags(f)
 	o.flags(f)
-	cmd.PreRunE = func(*cobra.Command, []string) error { return l.plan(f) }
+	cmd.PreRunE = func(*cobra.Command, []string) error { return errors.Join(l.plan(f), o.checkFiles()) }
 	cmd.RunE = p.does(func(ctx context.Context, _ []string) error {
 		if l.run.Key == "" {
 			remove, err := s.prepare()
@@ -60,6 +64,8 @@ func (p *program) loadCommand() *cobra.Command {
 				return err
 			}
 			defer remove()
+		} else if err := agreeToCost(cmd, &l.run); err != nil {
+			return err
 		}
 		s.Pin = !l.unpinned
 		l.run.Site, l.run.Command = s.Site, "load"
@@ -70,22 +76,47 @@ func (p *program) loadCommand() *cobra.Command {
 		}
 		return errors.Join(p.write(report, &o), err)
 	})
-	return cmd
+	return cli.Asks(cmd, "before a load with --key")
+}
+
+// agreeToCost says what a load spends on a running server, and refuses one that leaves nothing for real devices.
+func agreeToCost(cmd *cobra.Command, run *lab.Run) error {
+	cost, err := run.Cost(cmd.Context())
+	if errors.Is(err, client.ErrOlderServer) {
+		cost.Lines = []string{"This server is too old to say what is free. The load takes real seats, and its uses count."}
+	} else if err != nil {
+		return err
+	}
+	if len(cost.Lines) == 0 {
+		return nil
+	}
+	fmt.Fprintln(terminal.Wrapping(cmd.ErrOrStderr()), strings.Join(cost.Lines, "\n"))
+	if cost.UsesUp && !cli.Yes(cmd) {
+		return errors.New("nothing was spent: this load would use up a quota that real devices need, also in other projects; " +
+			"to test without a paid license, leave out --key; to spend it, add --yes")
+	}
+	return cli.Confirm(cmd, "Start this load?")
 }
 
 func (l *loadFlags) flags(f *pflag.FlagSet) {
 	g := &l.given
-	f.StringVar(&l.file, "file", "", "workload file (YAML, see docs/internals/BENCH.md); flags override it")
 	f.IntVar(&g.Devices, "devices", g.Devices, "number of devices")
+	f.DurationVar(&g.Hold, "hold", 30*time.Second, "duration of the load after the ramp; with --find-p99, 5s for each rate")
+	f.Float64Var(&l.stage.Rate, "rate", 0, "requests a second, on schedule (default without --depth: one for each device and slot)")
+	f.DurationVar(&l.stage.Ramp, "ramp", 0, "time until the rate is reached")
+	f.DurationVar(&l.find.P99, "find-p99", 0, "find the highest rate whose p99 latency stays below this")
+	f.Float64Var(&l.find.From, "find-from", 1000, "first rate to try with --find-p99")
 	f.StringVar((*string)(&g.Way), "way", string(g.Way),
 		"how devices reach the server: datagram, connection, http, released or shared (default: datagram, "+
 			"but shared with --connections, --udp, --per-record, --depth, --file or --key)")
 	f.BoolVar(&g.OneAddress, "one-address", g.OneAddress, "put all devices behind one address")
+	f.BoolVar(&l.run.FirstContact, "first-contact", false, "let each device make its own handshake at the start")
 	f.StringVar((*string)(&g.Floating), "floating", string(g.Floating),
 		"renew floating seats in each slot: by datagram, or by connection as the SDKs of 1.0.0 do")
+	f.DurationVar(&g.Stall, "stall", g.Stall, "stop the server for this time, and measure its recovery (Linux)")
+	f.StringVar(&l.file, "file", "", "workload file (YAML, see docs/internals/BENCH.md); flags override it")
 	f.IntVar(&g.FallbacksMax, "fallbacks-max", g.FallbacksMax,
 		"maximum number of open connections for requests that fell back from datagrams")
-	f.BoolVar(&l.run.FirstContact, "first-contact", false, "let each device make its own handshake at the start")
 	f.IntVar(&g.Conns, "connections", g.Conns, "number of TCP connections or UDP sockets that the devices share")
 	f.BoolVar(&g.UDP, "udp", false, "report by UDP")
 	f.IntVar(&g.PerRecord, "per-record", g.PerRecord, "maximum number of messages in one encrypted record")
@@ -97,12 +128,6 @@ func (l *loadFlags) flags(f *pflag.FlagSet) {
 	f.IntVar(&g.LateSlots, "late-slots", g.LateSlots, "number of slots in a late report")
 	f.BoolVar(&g.Random, "random", false, "choose devices at random instead of in order")
 	f.IntVar(&g.Depth, "depth", 0, "open requests on each connection; each answer starts the next request")
-	f.Float64Var(&l.stage.Rate, "rate", 0, "requests a second, on schedule (default without --depth: one for each device and slot)")
-	f.DurationVar(&l.stage.Ramp, "ramp", 0, "time until the rate is reached")
-	f.DurationVar(&g.Hold, "hold", 30*time.Second, "duration of the load after the ramp; with --find-p99, 5s for each rate")
-	f.DurationVar(&g.Stall, "stall", g.Stall, "stop the server for this time, and measure its recovery (Linux)")
-	f.DurationVar(&l.find.P99, "find-p99", 0, "find the highest rate whose p99 latency stays below this")
-	f.Float64Var(&l.find.From, "find-from", 1000, "first rate to try with --find-p99")
 	f.BoolVar(&l.unpinned, "unpinned", false, "let the system choose the CPUs of server and load")
 	f.StringVar(&l.run.Key, "key", "", "license key of a project on a running server, or @FILE (default: start a server)")
 	f.StringVar(&l.run.Admin, "admin", "", "with --key: the server's admin API, http://host:port, to compare counts")
@@ -203,8 +228,8 @@ const smallFileMax = 64 << 10
 // every ten seconds. What is written to out meanwhile goes over that line.
 func (p *program) live() (out io.Writer, live func(lab.Interval)) {
 	if input.IsTerminal(p.out) {
-		over := overLine{p.out}
-		return over, func(i lab.Interval) { fmt.Fprint(over, i.Line()) }
+		over := overLine{terminal.Wrapping(p.out), p.out}
+		return over, func(i lab.Interval) { fmt.Fprint(over, fitted(i.Line(), terminal.Width(p.out))) }
 	}
 	n := 0
 	return p.out, func(i lab.Interval) {
@@ -214,12 +239,21 @@ func (p *program) live() (out io.Writer, live func(lab.Interval)) {
 	}
 }
 
+// fitted shortens a line that is too wide: first its gaps, then its end. A wrapped line can't be overwritten.
+func fitted(line string, columns int) string {
+	if columns == 0 || len(line) < columns {
+		return line
+	}
+	first, _, _ := strings.Cut(terminal.Wrap(strings.Join(strings.Fields(line), " "), columns-1), "\n")
+	return first
+}
+
 // overLine overwrites the current line of a terminal.
-type overLine struct{ io.Writer }
+type overLine struct{ text, screen io.Writer }
 
 func (w overLine) Write(text []byte) (int, error) {
-	_, err := w.Writer.Write(append([]byte("\r\033[K"), text...))
-	return len(text), err
+	fmt.Fprint(w.screen, "\r\033[K")
+	return w.text.Write(text)
 }
 
 func (p *program) diffCommand() *cobra.Command {

@@ -198,7 +198,7 @@ func TestLoadRefusesNonsense(t *testing.T) {
 		{"leave out --key", []string{"load", "--stall", "1s", "--key", "x"}},
 		{"with --older", []string{"goals", "floating"}},
 		{"with --packagenet", []string{"goals", "packagenet"}},
-		{"invalid argument", []string{"goals", "nonsense"}},
+		{"with contact, ", []string{"goals", "nonsense"}},
 		{"expected 1 to 60000", []string{"load", "--connections", "0"}},
 		{"at least as many as its depth", []string{"load", "--devices", "10", "--connections", "5", "--depth", "8"}},
 		{"datagram has room", []string{"load", "--udp", "--per-record", "16"}},
@@ -206,7 +206,7 @@ func TestLoadRefusesNonsense(t *testing.T) {
 		{"expected http://host:port", []string{"load", "--key", "x", "--product", "x", "--module", "x", "--admin", "127.0.0.1:48080"}},
 		{"unknown flag", []string{"load", "--nonsense"}},
 		{"--rounds and --time", []string{"--rounds", "0"}},
-		{"accepts 2 arg", []string{"diff", "one"}},
+		{`expected "muster-bench diff A.json B.json`, []string{"diff", "one"}},
 	} {
 		if code, _, errs := call(t, row.args...); code != exitUsage || !strings.Contains(errs, row.says) || !strings.Contains(errs, "--help") {
 			t.Errorf("%v: code %d, %q, want %q", row.args, code, errs, row.says)

@@ -1,7 +1,6 @@
-// Command muster-bench measures a muster server. Without arguments it measures the
-// standard loads of docs/internals/PERFORMANCE.md; "load" drives a server, its own or another one,
-// "attack" does what hostile peers do, "diff" compares two reports, and the others
-// measure one thing each.
+// Command muster-bench measures a muster server. For operators, "load" drives a server, its own or another one,
+// and "diff" compares two reports. The other commands are measurements for contributors; without a
+// command, it measures the standard loads of docs/internals/PERFORMANCE.md.
 //
 // The package turns flags into a measurement of package bench/lab and prints its report. The
 // server under test, and the bare servers that it is compared with, are child
@@ -19,6 +18,7 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"time"
 
@@ -27,6 +27,7 @@ import (
 
 	"muster/bench/lab"
 	"muster/internal/build"
+	"muster/internal/cli"
 	"muster/internal/fips"
 	"muster/internal/input"
 )
@@ -59,7 +60,9 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	if p.began {
 		return exitFailed
 	}
-	fmt.Fprintf(stderr, "Run %q for how it is used.\n", command.CommandPath()+" --help")
+	if !strings.Contains(err.Error(), "--help") {
+		fmt.Fprintf(stderr, "Run %q for how it is used.\n", command.CommandPath()+" --help")
+	}
 	return exitUsage
 }
 
@@ -90,7 +93,17 @@ func (p *program) root() *cobra.Command {
 	root.AddCommand(p.hostedCommand())
 	root.AddCommand(p.labCommands()...)
 	root.AddCommand(p.echoCommand(), p.udpEchoCommand(), p.httpEchoCommand(), p.brakeCommand(), p.attackerCommand())
+	cli.Finish(root, helpGroups)
 	return input.Commands(root)
+}
+
+var helpGroups = []cli.Group{
+	{Title: "Load tests", Commands: []string{"load", "diff"}},
+	{Title: "Measurements for contributors", Commands: []string{
+		"ways", "morning", "overload", "cluster", "growth", "width", "sizes", "hosted", "admin", "edits", "http",
+		"datagrams", "loops", "peers", "releases", "goals", "attack",
+	}},
+	{Title: "This program", Commands: []string{"help", "completion"}},
 }
 
 // site are the flags of every command that starts a server of its own.
@@ -102,16 +115,17 @@ type site struct {
 func (s *site) flags(f *pflag.FlagSet) {
 	s.self, _ = os.Executable() // an error: --muster has to be given
 	f.StringVar(&s.Muster, "muster", filepath.Join(filepath.Dir(s.self), "muster"), "muster program to measure")
-	f.StringVar(&s.Dir, "dir", "", "directory for the server's data, on the disk to measure (default: a temporary directory)")
+	f.StringVar(&s.Dir, "dir", "", "directory on the disk to measure; the server's data stays only if it was empty "+
+		"(default: a temporary directory)")
 	f.StringArrayVar(&s.Args, "serve-flag", nil, "flag for muster serve, such as --serve-flag=--loops=2 (repeatable)")
 }
 
-// prepare makes the directory. remove takes a temporary one away.
+// prepare makes the directory. In one that has files, it makes a temporary one [ACT-7], which remove takes away.
 func (s *site) prepare() (remove func(), err error) {
-	if s.Dir != "" {
+	if entries, _ := os.ReadDir(s.Dir); s.Dir != "" && len(entries) == 0 {
 		return func() {}, os.MkdirAll(s.Dir, 0o700)
 	}
-	s.Dir, err = os.MkdirTemp("", "muster-bench-")
+	s.Dir, err = os.MkdirTemp(s.Dir, "muster-bench-")
 	return func() { os.RemoveAll(s.Dir) }, err
 }
 
@@ -133,31 +147,4 @@ func (r *rounds) check() error {
 		return errors.New("--rounds and --time must be above 0")
 	}
 	return nil
-}
-
-// output are the flags for where a report goes.
-type output struct{ json, html string }
-
-func (o *output) flags(f *pflag.FlagSet) {
-	f.StringVar(&o.json, "json", "", "write the report to this JSON file, for muster-bench diff")
-	f.StringVar(&o.html, "html", "", "write the report to this HTML file, with charts")
-}
-
-// write prints a report and writes it where it is wanted.
-func (p *program) write(r *lab.Report, o *output) error {
-	fmt.Fprintln(p.out)
-	r.Print(p.out)
-	if o.json != "" {
-		if err := r.WriteFile(o.json); err != nil {
-			return err
-		}
-	}
-	if o.html == "" {
-		return nil
-	}
-	f, err := os.Create(o.html)
-	if err != nil {
-		return err
-	}
-	return errors.Join(r.WritePage(f), f.Close())
 }

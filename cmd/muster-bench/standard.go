@@ -16,10 +16,13 @@ func (p *program) standardCommand() *cobra.Command {
 	var l labFlags
 	cmd := &cobra.Command{
 		Use: "muster-bench", Args: cobra.NoArgs,
-		Short: "Measure a muster server",
-		Long: `Measure what a request costs a muster server. The command starts its own server on one
-CPU, with its data on the real disk, and runs the load on another CPU. For comparison, it
-measures bare echo servers with the same record sizes. docs/internals/PERFORMANCE.md shows results.`,
+		Short: "Load-test a muster server",
+		Long: `Start with "muster-bench load": it tests how many devices this machine can serve. It starts its own
+server, so it needs no license. "muster help load testing" explains the result.
+
+Without a command, it runs the standard measurement for contributors, which takes minutes. The flags below are for that.`,
+		Example: `  muster-bench load --devices 100000
+  muster-bench load --find-p99 10ms --html report.html`,
 		PreRunE: func(*cobra.Command, []string) error { return l.check() },
 		RunE:    p.inLab(&l, (*lab.Lab).Standard),
 	}
@@ -118,6 +121,9 @@ func (l *labFlags) flags(f *pflag.FlagSet, devices int) {
 // inLab makes a command's work of a measurement.
 func (p *program) inLab(l *labFlags, measure func(*lab.Lab, context.Context) (*lab.Report, error)) func(*cobra.Command, []string) error {
 	return p.does(func(ctx context.Context, _ []string) error {
+		if err := l.checkFiles(); err != nil {
+			return err
+		}
 		remove, err := l.prepare()
 		if err != nil {
 			return err

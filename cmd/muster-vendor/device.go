@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"os"
 	"strings"
-	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
 	"muster/internal/files"
 	"muster/internal/itemwords"
+	"muster/internal/terminal"
 	"muster/license"
 	"muster/license/issue"
 )
@@ -173,7 +173,8 @@ func (p *program) issueDevice(d deviceFlags, signer *issue.Signer, f *license.Fi
 }
 
 func (p *program) listDevices(f *license.File, register issue.Register, at int64) error {
-	t := tabwriter.NewWriter(p.stdout, 0, 0, 2, ' ', 0)
+	t := terminal.NewTable(p.stdout)
+	t.Optional = []string{"DEVICE"}
 	fmt.Fprintln(t, "NUMBER\tITEM\tDEVICE\tLABEL\tUSES\tLAST DAY\tREPLACES")
 	for _, l := range register {
 		fmt.Fprintf(t, "%d\t%s\t%s\t%s\t%s\t%s\t%s\n", l.Serial, l.Item, l.Code.Client, cmp.Or(l.Label, "-"),

@@ -83,7 +83,7 @@ func (l *listTerm) Set(text string) (err error) {
 
 // overridable are the flags that name a key, a server or where to write. A second value needs no warning,
 // which would also show a token.
-var overridable = []string{"key", "passphrase-file", "output", "register", "url", "token", "ca", "data", "json"}
+var overridable = []string{"key", "passphrase-file", "output", "register", "url", "token", "ca", "data", "json", "yes"}
 
 // warnOfRepeats keeps the commands that decide what is signed from dropping one of two values of a flag silently.
 func (p *program) warnOfRepeats(c *cobra.Command, signs bool) {

@@ -258,7 +258,7 @@ func (p *program) keygen() *cobra.Command {
 	}
 	f := c.Flags()
 	f.StringVar(&vendor, "vendor", "", "name of the vendor; use the same name for all your keys (required)")
-	f.StringVar(&out, "out", "", "file for the private key, mode 0600 (required)")
+	f.StringVarP(&out, "out", "o", "", "file for the private key, mode 0600 (required)")
 	f.StringVar(&passphraseFile, "passphrase-file", "", "encrypt the private key with the first line of this file as passphrase; - for standard input")
 	for _, name := range []string{"vendor", "out"} {
 		if err := c.MarkFlagRequired(name); err != nil {

@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"io"
 	"strings"
-	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
 	"muster/internal/input"
+	"muster/internal/terminal"
 	"muster/license"
 	"muster/license/issue"
 	"muster/license/ledger"
@@ -86,6 +86,7 @@ func writeJSON(out io.Writer, f *license.File) error {
 
 func (p *program) verify() *cobra.Command {
 	var vendorKeys []string
+	var asJSON bool
 	c := &cobra.Command{
 		Use:   "verify FILE --vendor-key PUB",
 		Short: "Check the format, terms and signatures of a license file",
@@ -95,7 +96,10 @@ func (p *program) verify() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			fmt.Fprintf(p.stdout, "%s: good. License %s, revision %d, %s, signed by key %s of %s.\n", args[0], f.LicenseID, f.Revision, f.Status, f.KeyID, f.Vendor)
+			if asJSON {
+				return writeJSON(p.stdout, f)
+			}
+			fmt.Fprintf(terminal.Wrapping(p.stdout), "%s: good. License %s, revision %d, %s, signed by key %s of %s.\n", args[0], f.LicenseID, f.Revision, f.Status, f.KeyID, f.Vendor)
 			fmt.Fprint(p.stdout, needsLine(f))
 			if f.Status == license.New {
 				fmt.Fprintln(p.stdout, "Next: activate it; as it is, no server imports it.")
@@ -106,6 +110,7 @@ func (p *program) verify() *cobra.Command {
 		}),
 	}
 	c.Flags().StringArrayVar(&vendorKeys, "vendor-key", nil, "public key of the vendor (repeatable; required)")
+	c.Flags().BoolVar(&asJSON, "json", false, "print the verified license as JSON")
 	if err := c.MarkFlagRequired("vendor-key"); err != nil {
 		panic(err) // the flag is defined above
 	}
@@ -206,7 +211,7 @@ func readStatement(path string) (*ledger.Statement, error) {
 
 func writeStatement(out io.Writer, path string, v *ledger.View) error {
 	fmt.Fprintf(out, "%s: as server %s signed it at %s.\n\n", path, v.Server, v.Made.Format("2006-01-02 15:04 UTC"))
-	t := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	t := terminal.NewTable(out)
 	fmt.Fprintln(t, "ITEM\tCHARGE WAY\tUSED\tLICENSED")
 	for _, i := range v.Items {
 		fmt.Fprintf(t, "%s\t%s\t%s\t%s\n", i.Name, i.ChargeWay, i.UsedText(), i.Licensed())

@@ -8,7 +8,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/internal/itemwords"
-	"muster/internal/remote"
 	"muster/internal/words"
 	"muster/license"
 	"muster/license/issue"
@@ -76,7 +75,6 @@ func (p *program) trial() *cobra.Command {
 		Short: fmt.Sprintf("Issue a trial of %d days; --uuid activates it at once", license.TrialDays),
 		Long: fmt.Sprintf(`trial issues a license for %d days with a quota of at most %d and no grace. You can extend it once, by %d days.`,
 			license.TrialDays, license.TrialQuotaMax, license.TrialExtensionDays),
-		Args: remote.OnlyCommands,
 	}
 	c.RunE = p.operation(func([]string) error {
 		return p.makeTrial(s, givenFields(c, headerFlags), givenFields(c, itemFlags), uuids)

@@ -23,6 +23,7 @@ import (
 
 	"muster/activation/command"
 	"muster/internal/build"
+	"muster/internal/cli"
 	"muster/internal/examples"
 	"muster/internal/input"
 	"muster/internal/remote"
@@ -60,7 +61,9 @@ func Run(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	if usage := (usageError{}); p.started && !errors.As(err, &usage) && !errors.As(err, new(remote.UsageError)) {
 		return exitFailed
 	}
-	fmt.Fprintf(stderr, "Run %q for how it is used.\n", command.CommandPath()+" --help")
+	if !strings.Contains(err.Error(), "--help") {
+		fmt.Fprintf(stderr, "Run %q for how it is used.\n", command.CommandPath()+" --help")
+	}
 	if command.Name() == "serve" {
 		return exitSettings
 	}
@@ -92,7 +95,6 @@ From nothing to a license that a customer can import:
   muster-vendor draft --key acme.key --organization 100200300 --product barcode-reader \
       --model subscription --quota 50 --expiry YYYY-MM-DD -o draft.lic
   muster-vendor activate --key acme.key --uuid SERVER-UUID draft.lic -o license.lic`,
-		Args:          remote.OnlyCommands,
 		SilenceErrors: true,
 		SilenceUsage:  true,
 		RunE: func(*cobra.Command, []string) error {
@@ -100,28 +102,24 @@ From nothing to a license that a customer can import:
 		},
 	}
 	root.SetHelpCommand(helpCommand())
-	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
-		return fmt.Errorf("%w%s", err, remote.SimilarFlag(cmd, err))
-	})
 	root.Version = build.Version()
 	root.SetVersionTemplate(build.Text("muster-vendor"))
-	root.CompletionOptions.DisableDefaultCmd = true
 	root.AddCommand(p.keygen(), p.draft(), p.activate(), p.deviceLicense(), p.revise(), p.trial(), p.inspect(), p.verify(), p.statement(), p.serve(), p.backup(), p.restore())
 	command.Add(root, func() { p.started = true })
-	remote.ExplainArgs(root)
 	examples.AddTo(root)
-	remote.GroupCommands(root, helpGroups)
+	cli.Finish(root, helpGroups)
 	p.warnOfRepeats(input.Commands(root), false)
 	return root
 }
 
-var helpGroups = []remote.Group{
-	{Title: "First steps", Commands: []string{"keygen", "trial", "draft", "activate", "help"}},
+var helpGroups = []cli.Group{
+	{Title: "First steps", Commands: []string{"keygen", "trial", "draft", "activate"}},
 	{Title: "License files, without a server", Commands: []string{"revise", "inspect", "verify", "device-license", "statement"}},
 	{Title: "Activation server", Commands: []string{"serve", "status", "signer", "backup", "backups", "restore"}},
 	{Title: "Sales on the activation server", Commands: []string{"product", "template", "customer", "entitlement", "renew", "undelivered", "host", "logo", "links"}},
 	{Title: "Messages of the activation server", Commands: []string{"mail", "webhook", "messages", "test-messages"}},
 	{Title: "Access to the activation server", Commands: []string{"account", "login-link", "token", "audit"}},
+	{Title: "This program", Commands: []string{"help", "completion"}},
 }
 
 // helpCommand explains commands. The manual is in the program muster.

@@ -2,7 +2,6 @@ package main
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,17 +18,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/activation"
-	"muster/activation/api"
 	"muster/activation/command"
 	"muster/activation/signer"
 	"muster/activation/store"
-	"muster/internal/inplace"
 	"muster/internal/input"
 	"muster/internal/memory"
 	"muster/internal/owner"
-	"muster/internal/remote"
 	"muster/internal/systemd"
-	"muster/internal/words"
 	"muster/license"
 	"muster/license/issue"
 )
@@ -60,6 +55,7 @@ The staff's port belongs inside your network. The customers' port has their port
 			return usagef("%w", err)
 		}
 		s.Hosts = input.Hosts(s.Hosts)
+		warnOfDataVariable(c, s.Data)
 		return p.runServer(&s)
 	})
 	f.StringVar(&s.Data, "data", command.DataDefault, "directory for everything that the server keeps")
@@ -196,71 +192,6 @@ func (p *program) announce(s *activation.Server, data string) {
 	fmt.Fprintln(p.stdout, "ready")
 }
 
-func (p *program) backup() *cobra.Command {
-	var data string
-	c := &cobra.Command{
-		Use:   "backup FILE",
-		Short: "Back up an activation server, also while it runs",
-		Long: `backup writes everything that the server of a data directory keeps into one file, and checks it. The signing key in it stays sealed with its passphrase.
-
-To encrypt the file for transport, use a tool such as age.`,
-		Args: cobra.ExactArgs(1),
-	}
-	c.RunE = p.operation(func(args []string) error {
-		if !c.Flags().Changed("data") && !remote.Exists(data) {
-			data = cmp.Or(input.Variable("MUSTER_VENDOR_DATA"), command.Service().OrExisting(data))
-		}
-		if err := store.Backup(context.Background(), data, args[0]); err != nil {
-			return owner.Explain(data, err)
-		}
-		fmt.Fprintf(p.stdout, "%s: a complete backup of %s, checked\n", args[0], data)
-		return nil
-	})
-	c.Flags().StringVar(&data, "data", command.DataDefault,
-		"data directory (without the default one: MUSTER_VENDOR_DATA, or the installed service's directory)")
-	return c
-}
-
 // gcPercent keeps the server below 700 MB: the largest usage statement needs about 250 MB of heap, which the garbage
 // collector would double by default, and SQLite has its caches beside that.
 const gcPercent = 40
-
-func (p *program) restore() *cobra.Command {
-	var data string
-	how := store.Restoring{Check: api.CheckFiles, Change: api.Restored}
-	c := &cobra.Command{
-		Use:   "restore FILE",
-		Short: "Restore an activation server from a backup, after checking it",
-		Long: `restore checks a backup: its pages, the chains of its logs, and the signature of every license file. If nothing is wrong, it becomes the database of the data directory.
-
-The file secrets.key opens the activation codes, the tokens of hosts, the mail password and the webhooks. --replace leaves it in place; copy it into a new directory. Without it, codes keep working but can't be shown, and you set the others again.`,
-		Args: cobra.ExactArgs(1),
-		RunE: p.operation(func(args []string) error {
-			unreadable, _ := store.Unreadable(context.Background(), args[0], data) // Restore explains a damaged backup
-			before, err := store.Restore(context.Background(), args[0], data, how)
-			if errors.Is(err, inplace.ErrUnfinished) {
-				return err
-			}
-			if err != nil {
-				return fmt.Errorf("nothing was restored: %w", owner.Explain(data, err))
-			}
-			if before != "" {
-				fmt.Fprintf(p.stdout, "the old database is in %s now\n", before)
-			}
-			if len(unreadable) > 0 {
-				fmt.Fprintf(p.stderr, "warning: %s lacks the secrets.key that opens %s. Copy that file there before the start. "+
-					"Without it, codes keep working but can't be shown, and you must set hosts, mail server and webhooks again\n",
-					data, words.Joined(unreadable, "and"))
-			}
-			start, err := command.Service().Adopt(data)
-			if err != nil {
-				return err
-			}
-			fmt.Fprintf(p.stdout, "%s: restored from %s\nNext: %s\n", data, args[0], start)
-			return nil
-		}),
-	}
-	c.Flags().StringVar(&data, "data", command.DataDefault, "data directory")
-	c.Flags().BoolVar(&how.Replace, "replace", false, "replace an existing database; the old one is kept in DIR/before-restore")
-	return c
-}

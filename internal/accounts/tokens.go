@@ -148,3 +148,14 @@ func (c *Control) removeToken(tx Tx, t *StoredToken, who string) error {
 	}
 	return tx.Record(Entry{Who: who, What: "token.revoke", Target: t.Name, Before: t.view(c.Unix())})
 }
+
+// RevokeQuestion is what a command asks before it revokes the token with a number.
+func (l *TokenList) RevokeQuestion(id string) string {
+	name := id
+	for _, token := range l.Tokens {
+		if fmt.Sprint(token.ID) == id {
+			name = fmt.Sprintf("%s, %q", id, token.Name)
+		}
+	}
+	return "Revoke the token " + name + "? Programs that use it are refused at once."
+}

@@ -1,9 +1,15 @@
-package remote
+package cli
 
 import (
+	"cmp"
+	"fmt"
+	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
+
+	"muster/internal/terminal"
 )
 
 // Group is a heading in a program's help, with the names of its commands in their order.
@@ -12,9 +18,9 @@ type Group struct {
 	Commands []string
 }
 
-// GroupCommands makes the help of root list its commands in groups. Call it after all commands are added. A name
-// that root does not have is ignored, since some commands exist on one system only.
-func GroupCommands(root *cobra.Command, groups []Group) {
+// groupCommands makes the help of root list its commands in groups. A name that root does not have is ignored, since
+// some commands exist on one system only.
+func groupCommands(root *cobra.Command, groups []Group) {
 	var order []string
 	for _, g := range groups {
 		root.AddGroup(&cobra.Group{ID: g.Title, Title: g.Title + ":"})
@@ -38,5 +44,22 @@ func GroupCommands(root *cobra.Command, groups []Group) {
 			return slices.Index(order, a.Name()) - slices.Index(order, b.Name())
 		})
 		return usage(c)
+	})
+}
+
+// lineBreak is a break inside a paragraph.
+var lineBreak = regexp.MustCompile(`(?m)^(\S.*)\n(\S)`)
+
+// fitHelp lists flags in the order of their declaration, which begins with the common ones, and wraps the help at a
+// terminal.
+func fitHelp(root *cobra.Command) {
+	root.SetHelpFunc(func(cmd *cobra.Command, _ []string) {
+		cmd.Flags().SortFlags = false
+		text := strings.TrimSpace(cmp.Or(cmd.Long, cmd.Short))
+		columns := terminal.Width(cmd.OutOrStdout())
+		for columns > 0 && lineBreak.MatchString(text) {
+			text = lineBreak.ReplaceAllString(text, "$1 $2")
+		}
+		fmt.Fprint(cmd.OutOrStdout(), terminal.Wrap(text+"\n\n"+cmd.UsageString(), columns))
 	})
 }

@@ -15,7 +15,7 @@ type terminal struct {
 	out    bytes.Buffer
 }
 
-const columns = 88
+const columns = 80
 
 func (t *terminal) block(n ast.Node, indent string) {
 	switch n := n.(type) {

@@ -57,15 +57,45 @@ type missingError struct{ data, text string }
 
 func (e *missingError) Error() string { return e.text }
 
+// URLSource is the flag or variable that names the server's address, or "" if the data directory does.
+func (p *Program) URLSource(f Flags) string {
+	switch variable := p.Env + "_URL"; {
+	case input.Plain(f.URL) != "":
+		return "--url"
+	case f.URL == "" && input.Variable(variable) != "":
+		return variable
+	}
+	return ""
+}
+
+// Dir is the data directory of the server on this machine. It is the first of these: the flag, the variable, the default
+// directory if a server runs there, the installed service's directory, and the default directory.
+func (p *Program) Dir(f Flags) string {
+	data, variable := input.Path(f.Data), input.Variable(p.Env+"_DATA")
+	switch {
+	case f.DataGiven:
+		return data
+	case variable != "":
+		return variable
+	case p.Runs(data):
+		return data
+	}
+	if service := p.Service().Data; mayExist(service) && (!Exists(filepath.Join(data, p.URLFile)) || p.Runs(service)) {
+		return service
+	}
+	return data
+}
+
+// Runs reports whether a server runs in a data directory. A server that was killed has left its address there.
+func (p *Program) Runs(data string) bool {
+	return Exists(filepath.Join(data, p.URLFile)) && (!locksKnown || isLocked(filepath.Join(data, "lock")))
+}
+
 func (p *Program) connect(f Flags) (*Client, error) {
 	env := func(name string) string { return input.Variable(p.Env + "_" + name) }
-	base, token, data := input.Plain(cmp.Or(f.URL, env("URL"))), input.Plain(cmp.Or(f.Token, env("TOKEN"))), input.Path(f.Data)
-	if env("DATA") != "" && !f.DataGiven {
-		data = env("DATA")
-	} else if !f.DataGiven && base == "" && !Exists(filepath.Join(data, p.URLFile)) {
-		if service := p.Service().Data; mayExist(service) {
-			data = service
-		}
+	base, token, data := input.Plain(cmp.Or(f.URL, env("URL"))), input.Plain(cmp.Or(f.Token, env("TOKEN"))), ""
+	if base == "" {
+		data = p.Dir(f)
 	}
 	c := &Client{Base: base, Token: token, program: p, http: plainHTTP}
 	var err error

@@ -1,14 +1,12 @@
 package remote
 
 import (
-	"errors"
 	"fmt"
 	"io"
 	"net/url"
 	"slices"
 	"strings"
 
-	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"muster/internal/input"
@@ -26,45 +24,6 @@ func (e UsageError) Unwrap() error { return e.Err }
 
 // Usage returns a [UsageError].
 func Usage(format string, args ...any) error { return UsageError{fmt.Errorf(format, args...)} }
-
-// ExplainArgs makes all commands below one answer wrong arguments with the right ones.
-func ExplainArgs(parent *cobra.Command) {
-	for _, c := range parent.Commands() {
-		ExplainArgs(c)
-		if check := c.Args; check != nil && !c.HasSubCommands() {
-			c.Args = func(c *cobra.Command, args []string) error {
-				if check(c, args) != nil {
-					return Usage("expected \"%s\"", c.UseLine())
-				}
-				return nil
-			}
-		}
-	}
-}
-
-// SimilarFlag is the end of an error about an unknown flag, see [input.DidYouMean]; "" for other errors.
-func SimilarFlag(cmd *cobra.Command, err error) string {
-	unknown := (*pflag.NotExistError)(nil)
-	if !errors.As(err, &unknown) || unknown.GetSpecifiedShortnames() != "" {
-		return ""
-	}
-	var known []string
-	cmd.Flags().VisitAll(func(f *pflag.Flag) { known = append(known, "--"+f.Name) })
-	return input.DidYouMean("--"+unknown.GetSpecifiedName(), known)
-}
-
-// OnlyCommands is [cobra.NoArgs] for a command that holds others: it suggests the one that was meant.
-func OnlyCommands(cmd *cobra.Command, args []string) error {
-	err := cobra.NoArgs(cmd, args)
-	if err == nil {
-		return nil
-	}
-	var known []string
-	for _, c := range cmd.Commands() {
-		known = append(known, c.Name())
-	}
-	return fmt.Errorf("%w%s", err, input.DidYouMean(args[0], known))
-}
 
 // Query returns those of the named flags that were given, as parameters of the same names. It begins with "?".
 func Query(flags *pflag.FlagSet, names ...string) string {

@@ -7,6 +7,9 @@ import (
 	"syscall"
 )
 
+// locksKnown says whether [isLocked] can tell.
+const locksKnown = true
+
 // isLocked reports whether a process holds the lock of a file. Trying the lock would keep a
 // server from starting.
 func isLocked(path string) bool {

@@ -1,10 +1,14 @@
 package remote
 
 import (
+	"errors"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"muster/internal/files"
 )
 
 // The lines have the form that "systemctl show" prints.
@@ -35,4 +39,30 @@ func TestServiceData(t *testing.T) {
 			t.Errorf("flags %q, variables %q: got %q, want %q", c.flags, c.variables, got, c.want)
 		}
 	}
+}
+
+func TestDirPrefersARunningServer(t *testing.T) {
+	folder, service := t.TempDir(), t.TempDir()
+	p := &Program{Name: "muster-test", Env: "MUSTER_TEST", URLFile: "url", ServiceData: service}
+	start := func(dir string) io.Closer {
+		lock, err := files.LockDir(dir, false)
+		if err := errors.Join(err, os.WriteFile(filepath.Join(dir, p.URLFile), nil, 0o600)); err != nil {
+			t.Fatal(err)
+		}
+		return lock
+	}
+	check := func(when, want string) {
+		t.Helper()
+		if got := p.Dir(Flags{Data: folder}); got != want {
+			t.Errorf("%s: got %s, want %s", when, got, want)
+		}
+	}
+	check("none runs", service)
+	defer start(service).Close()
+	trial := start(folder)
+	check("both run", folder)
+	_ = trial.Close()
+	check("the default directory's server was killed", service)
+	t.Setenv("MUSTER_TEST_DATA", "named")
+	check("with the variable", "named")
 }

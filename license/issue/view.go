@@ -5,9 +5,9 @@ import (
 	"io"
 	"net/netip"
 	"strings"
-	"text/tabwriter"
 
 	"muster/internal/pasted"
+	"muster/internal/terminal"
 	"muster/license"
 )
 
@@ -108,7 +108,7 @@ func viewOfItem(it license.Item) ItemView {
 
 // WriteSummary says what a license file holds, for people.
 func WriteSummary(out io.Writer, f *license.File) error {
-	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	w := terminal.NewTable(out)
 	line := func(name, format string, args ...any) { fmt.Fprintf(w, name+"\t"+format+"\n", args...) }
 	line("License", "%s, revision %d, %s", f.LicenseID, f.Revision, f.Status)
 	if f.Alias != "" {

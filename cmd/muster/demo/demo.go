@@ -19,6 +19,7 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"regexp"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -26,6 +27,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/bench"
+	"muster/internal/input"
 	"muster/internal/remote"
 )
 
@@ -138,6 +140,28 @@ func (d *demo) checkFlags() error {
 		data := filepath.Join(d.dir, name)
 		if entries, _ := os.ReadDir(data); d.dir != "" && len(entries) > 0 {
 			return remote.Usage("%s is not empty, and the demo starts with new data; name another directory with --dir", data)
+		}
+	}
+	return d.checkFiles()
+}
+
+// ownFiles are the files beside the demo's folders, with a pattern for those that an earlier demo has left.
+var ownFiles = map[string]*regexp.Regexp{
+	"vendor.pub": regexp.MustCompile(vendorName + "|Demo Vendor"),
+	"passphrase": regexp.MustCompile("^" + demoPassphrase + "$"),
+}
+
+const demoPassphrase = "demo\n"
+
+// checkFiles refuses to replace a real key or passphrase [ACT-7].
+func (d *demo) checkFiles() error {
+	for name, own := range ownFiles {
+		path := filepath.Join(d.dir, name)
+		if d.dir == "" || !remote.Exists(path) || name == "passphrase" && !d.vendor {
+			continue
+		}
+		if text, err := input.File(path, input.PEMMax); err != nil || !own.Match(text) {
+			return remote.Usage("the demo would replace %s; name another directory with --dir", path)
 		}
 	}
 	return nil

@@ -58,7 +58,7 @@ func (s *shop) start(d *demo) error {
 	if err := os.MkdirAll(data, 0o700); err != nil {
 		return err
 	}
-	for path, text := range map[string]string{passphrase: "demo\n", filepath.Join(data, web.DemoFile): ""} {
+	for path, text := range map[string]string{passphrase: demoPassphrase, filepath.Join(data, web.DemoFile): ""} {
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 			return err
 		}

@@ -18,6 +18,7 @@ import (
 	"muster/internal/remote"
 	"muster/internal/sdkspec/sentences"
 	"muster/internal/unsigned"
+	"muster/internal/words"
 	"muster/license"
 	"muster/protocol"
 )
@@ -128,6 +129,16 @@ func (r *request) warn(err error) {
 		r.say("%s", input.WithoutKeys(err))
 	}
 }
+
+// noteKeptSeat says what a new device has taken [ACT-7]. Each empty home is a new device.
+func (r *request) noteKeptSeat(d device, g *license.Grant) {
+	if g != nil && g.ChargeWay.Period() > 0 && !d.person {
+		r.say("this machine keeps its seat of %s/%s after the job, for %s; in a container, set XDG_STATE_HOME to a volume",
+			g.LicenseID, g.ItemID, periodOf(g.ChargeWay))
+	}
+}
+
+func periodOf(way license.ChargeWay) string { return words.Length(int64(way.Period() / time.Second)) }
 
 func (r *request) warnOfGrace(g *license.Grant) {
 	if g != nil && g.Flags&license.GrantInGrace != 0 {

@@ -138,9 +138,8 @@ func (s *seat) accept(g *license.Grant, isNew bool) error {
 	if s.onMachine() && seatPerJob(g.ChargeWay) && !onLoan {
 		return wrongDevice(g.ChargeWay)
 	}
-	if isNew && g.ChargeWay.Period() > 0 && !s.device.person {
-		s.say("this machine keeps its seat of %s/%s after the job; in a container, set XDG_STATE_HOME to a volume",
-			g.LicenseID, g.ItemID)
+	if isNew {
+		s.noteKeptSeat(s.device, g)
 	}
 	s.warnOfGrace(g)
 	return nil

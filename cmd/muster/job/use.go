@@ -12,6 +12,7 @@ import (
 
 	"muster/client"
 	"muster/client/spool"
+	"muster/internal/cli"
 	"muster/internal/input"
 	"muster/internal/remote"
 	"muster/internal/sdkspec/timing"
@@ -25,6 +26,7 @@ const creditTime = time.Minute
 // counter is one "muster use".
 type counter struct {
 	request
+	cmd    *cobra.Command
 	module string
 	count  uint32
 }
@@ -50,10 +52,11 @@ With another exit code, nothing was counted:
 	}
 	c.addFlags(cmd)
 	cmd.Flags().StringVar(&c.module, "module", "", "module that was used (default: none in particular)")
-	return cmd
+	return cli.Asks(cmd, "before a new device takes a seat for a day or longer")
 }
 
 func (c *counter) run(cmd *cobra.Command, args []string) error {
+	c.cmd = cmd
 	if len(args) > 0 {
 		count, err := input.WholeUpTo(args[0], protocol.MaxLineCount)
 		if err != nil {
@@ -69,7 +72,13 @@ func (c *counter) run(cmd *cobra.Command, args []string) error {
 			return err
 		}
 	}
-	return c.inDirectories(cmd.Context(), func() error { return c.countModule(cmd.Context()) })
+	if err := c.inDirectories(cmd.Context(), func() error { return c.countModule(cmd.Context()) }); err != nil {
+		return err
+	}
+	if cli.WantsJSON(cmd) {
+		c.warn(cli.Print(cmd, cli.Fields{"counted": c.count}, "")) // the exit code must say that it counts
+	}
+	return nil
 }
 
 func (c *counter) countModule(ctx context.Context) error {
@@ -109,8 +118,17 @@ func (c *counter) countFor(ctx context.Context, d device) error {
 	if err != nil {
 		return err
 	}
-	err = c.askServer(ctx, s)
+	isNew := s.Grant() == nil && !license.IsDeviceLicense(c.key)
+	if isNew {
+		err = c.confirmSeat(ctx, d)
+	}
 	if err == nil {
+		err = c.askServer(ctx, s)
+	}
+	if err == nil {
+		if isNew {
+			c.noteKeptSeat(d, s.Grant())
+		}
 		err = c.add(ctx, s)
 		c.finish(s, d)
 	}
@@ -119,6 +137,20 @@ func (c *counter) countFor(ctx context.Context, d device) error {
 		c.releaseUntrusted(d)
 	}
 	return err
+}
+
+// confirmSeat asks a person before a new device takes a seat for a day or longer [ACT-7].
+func (c *counter) confirmSeat(ctx context.Context, d device) error {
+	if d.person || !cli.WillAsk(c.cmd) {
+		return nil
+	}
+	items, _ := c.listItems(ctx, true) // the check-in explains a failure
+	i := slices.IndexFunc(items, func(it client.ItemSeats) bool { return it.Free > 0 })
+	if i < 0 || items[i].ChargeWay.Period() == 0 {
+		return nil
+	}
+	return cli.Agree(c.cmd, fmt.Sprintf("This home directory has no seat of %s yet. Take one (%d free) for %s?",
+		items[i].Name, items[i].Free, periodOf(items[i].ChargeWay)), "nothing was counted")
 }
 
 func (c *counter) add(ctx context.Context, s *spool.Spool) error {

@@ -9,6 +9,7 @@ import (
 
 	"muster/admin/access"
 	"muster/internal/accounts"
+	"muster/internal/cli"
 	"muster/internal/remote"
 )
 
@@ -33,9 +34,10 @@ func (a *connection) accountCommands() *cobra.Command {
 	set.Long = "Create or change an account. The command asks for the password, or reads it from standard " +
 		"input if that is not a terminal. A change ends the account's sessions." + passwordResets
 	remove := a.command("remove NAME", "Remove an account and end its sessions", cobra.ExactArgs(1), func(s *session, args []string) error {
-		return s.remove(remote.Path("accounts", args[0]), "account %s is removed", args[0])
+		question := fmt.Sprintf("Remove the account %s? Its sessions end at once.", args[0])
+		return s.remove(question, remote.Path("accounts", args[0]), "account %s is removed", args[0])
 	})
-	return group("account", "Manage the accounts of the portal", list, set, remove)
+	return cli.Parent("account", "Manage the accounts of the portal", list, cli.NamesNew(set), cli.Asks(remove, "first"))
 }
 
 // resetAdminCommand is the way back in after a lost password: it needs access
@@ -109,9 +111,12 @@ func (a *connection) sessionCommands() *cobra.Command {
 		})
 	})
 	end := a.command("end SESSION", "End a session, named by its number", cobra.ExactArgs(1), func(s *session, args []string) error {
-		return s.remove(remote.Path("sessions", args[0]), "session %s is over", args[0])
+		if err := s.call(http.MethodDelete, remote.Path("sessions", args[0]), nil, nil); err != nil {
+			return err
+		}
+		return s.done("session %s is over", args[0])
 	})
-	return group("session", "Manage sessions of the portal", list, end)
+	return cli.Parent("session", "Manage sessions of the portal", list, end)
 }
 
 func (a *connection) tokenCommands() *cobra.Command {
@@ -124,9 +129,13 @@ func (a *connection) tokenCommands() *cobra.Command {
 		})
 	})
 	revoke := a.command("revoke TOKEN", "Revoke a token, named by its number", cobra.ExactArgs(1), func(s *session, args []string) error {
-		return s.remove(remote.Path("tokens", args[0]), "token %s is revoked", args[0])
+		var list accounts.TokenList
+		if cli.WillAsk(s.cmd) {
+			_ = s.call(http.MethodGet, remote.Path("tokens"), nil, &list) // it only adds the name
+		}
+		return s.remove(list.RevokeQuestion(args[0]), remote.Path("tokens", args[0]), "token %s is revoked", args[0])
 	})
-	return group("token", "Manage tokens for the admin API", list, a.createTokenCommand(), revoke)
+	return cli.Parent("token", "Manage tokens for the admin API", list, a.createTokenCommand(), cli.Asks(revoke, "first"))
 }
 
 func (a *connection) createTokenCommand() *cobra.Command {

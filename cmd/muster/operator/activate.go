@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/admin"
+	"muster/internal/cli"
 	"muster/internal/input"
 	"muster/internal/pasted"
 	"muster/internal/remote"
@@ -27,9 +28,8 @@ func (a *connection) activateCommand() *cobra.Command {
 	var f activateFlags
 	cmd := a.command("activate LINK|CODE|-", "Fetch a license from its vendor with the activation link, and import it",
 		cobra.ExactArgs(1), func(s *session, args []string) error { return s.activate(args[0], &f) })
-	cmd.Long = `activate sends the UUID of this server to the vendor, fetches the license and imports it. At a terminal
-it shows the license and asks first. From then on the server asks the vendor for newer revisions once a day:
-see "muster activation".
+	cmd.Long = `activate sends the UUID of this server to the vendor, fetches the license and imports it. From then on
+the server asks the vendor for newer revisions once a day: see "muster activation".
 
 If the command is cut off, run it again. Anybody with the link can move the license. To keep it out of the
 shell's history, give - and paste it.`
@@ -39,7 +39,7 @@ shell's history, give - and paste it.`
 		"address of the vendor's activation page, for a code without a link")
 	cmd.Flags().StringVar(&f.reason, "reason", "", "why the license moves here, if it is active on another server")
 	cmd.Flags().StringVar(&f.updates, "updates", "", updatesUsage+" (default: tell)")
-	return cmd
+	return cli.Asks(cmd, "first, and shows the license")
 }
 
 func (s *session) activate(link string, f *activateFlags) error {
@@ -55,7 +55,7 @@ func (s *session) activate(link string, f *activateFlags) error {
 	if f.preview {
 		return s.show(func(t *table) { t.line("%s\nnothing was activated", offerText(&p)) })
 	}
-	if err := s.confirmActivation(&p, &in, f.yes); err != nil {
+	if err := s.confirmActivation(&p, &in); err != nil {
 		return err
 	}
 	var r admin.ImportResult
@@ -100,7 +100,7 @@ func offerText(p *admin.ActivationPreview) string {
 }
 
 // confirmActivation asks a person once, and for the reason of a move. A script gives the same by flags.
-func (s *session) confirmActivation(p *admin.ActivationPreview, in *admin.NewActivation, yes bool) (err error) {
+func (s *session) confirmActivation(p *admin.ActivationPreview, in *admin.NewActivation) (err error) {
 	const otherwise = "the license is not activated"
 	if s.canAsk() {
 		s.lines([]string{offerText(p)})
@@ -109,7 +109,7 @@ func (s *session) confirmActivation(p *admin.ActivationPreview, in *admin.NewAct
 		if !s.canAsk() {
 			return fmt.Errorf("%s. %s To move it, add --reason \"new hardware\"", otherwise, p.Move())
 		}
-		if in.Reason, err = s.ask("Why does it move? "); err != nil {
+		if in.Reason, err = cli.Ask(s.cmd, "Why does it move? "); err != nil {
 			return err
 		}
 	}
@@ -117,8 +117,8 @@ func (s *session) confirmActivation(p *admin.ActivationPreview, in *admin.NewAct
 	case p.NewKey != nil && in.Trust == "":
 		in.Trust = p.NewKey.Fingerprint
 		return s.agreeToTrust(p.NewKey, otherwise)
-	case s.canAsk() && !yes:
-		return s.agree("Activate it for this server?", otherwise)
+	case asksUnlessScript(s.cmd):
+		return cli.Agree(s.cmd, "Activate it for this server?", otherwise)
 	}
 	return nil
 }
@@ -139,10 +139,12 @@ func (a *connection) activationCommands() *cobra.Command {
 		})
 	stop := a.command("stop LICENSE", "End all contact with the vendor; the license stays",
 		cobra.ExactArgs(1), func(s *session, args []string) error {
-			return s.remove(remote.Path("activations", args[0]), "the vendor of license %s is no longer contacted", args[0])
+			question := fmt.Sprintf("End the contact with the vendor of license %s? The license stays. "+
+				"To get newer revisions again, you need its activation link.", args[0])
+			return s.remove(question, remote.Path("activations", args[0]), "the vendor of license %s is no longer contacted", args[0])
 		})
-	return group("activation", "Update licenses that were activated by code",
-		list, check, a.activationImportCommand(), a.activationSetCommand(), stop)
+	return cli.Parent("activation", "Update licenses that were activated by code",
+		list, check, a.activationImportCommand(), a.activationSetCommand(), cli.Asks(stop, "first"))
 }
 
 func (a *connection) activationImportCommand() *cobra.Command {
@@ -162,7 +164,7 @@ func (a *connection) activationImportCommand() *cobra.Command {
 			return s.importFiles(files, &f)
 		})
 	f.bind(cmd.Flags())
-	return cmd
+	return cli.Asks(cmd, beforeALoss)
 }
 
 func (a *connection) activationSetCommand() *cobra.Command {
@@ -199,6 +201,7 @@ func (a *connection) activationSetCommand() *cobra.Command {
 func showActivation(t *table, v *admin.Activation) { showActivations(t, *v) }
 
 func showActivations(t *table, list ...admin.Activation) {
+	t.optional("STATEMENTS", "NEXT CONTACT", "UPDATES")
 	t.row("LICENSE", "VENDOR", "REVISION", "UPDATES", "STATEMENTS", "LAST ANSWER", "NEXT CONTACT")
 	for _, v := range list {
 		t.row(v.License, v.Vendor, v.Revision, v.Updates, v.Statements, v.Answered, v.Next)

@@ -10,6 +10,7 @@ import (
 
 	"muster/admin"
 	"muster/admin/alerts"
+	"muster/internal/cli"
 	"muster/internal/outbound"
 	"muster/internal/remote"
 )
@@ -32,7 +33,7 @@ func (a *connection) alertCommands() *cobra.Command {
 			showMet(t, v.Alerts)
 		})
 	})
-	return group("alerts", "Usage alerts: thresholds, mail, webhooks, deliveries",
+	return cli.Parent("alerts", "Usage alerts: thresholds, mail, webhooks, deliveries",
 		show, check, a.testAlerts(), a.alertLog(), a.alertThresholds(), a.alertMail(), a.alertWebhook(), a.alertPortal(), a.alertMonthly())
 }
 
@@ -258,7 +259,7 @@ func (a *connection) alertMail() *cobra.Command {
 	f.StringVar(&in.OAuth.ClientID, "oauth-client-id", "", "id of the application")
 	f.StringVar(&in.OAuth.Scope, "oauth-scope", "", "scope to ask for (default: that of Microsoft 365)")
 	trust.Add(f)
-	return group("mail", "Set or remove the mail server", set, a.removeAlertChannel("mail"))
+	return cli.Parent("mail", "Set or remove the mail server", set, a.removeAlertChannel("mail"))
 }
 
 func (a *connection) alertWebhook() *cobra.Command {
@@ -292,13 +293,15 @@ func (a *connection) alertWebhook() *cobra.Command {
 	set.Flags().StringVar(&secretFile, "secret-file", "", "file with the secret that signs the webhooks; - for standard input (default: keep the current one)")
 	set.Flags().BoolVar(&in.Audit, "audit", false, "send the entries of the audit too: who changed what; =false ends that")
 	trust.Add(set.Flags())
-	return group("webhook", "Set or remove the webhook", set, a.removeAlertChannel("webhook"))
+	return cli.Parent("webhook", "Set or remove the webhook", set, a.removeAlertChannel("webhook"))
 }
 
 func (a *connection) removeAlertChannel(channel string) *cobra.Command {
-	return a.command("remove", "Turn off "+channel+" notifications", cobra.NoArgs, func(s *session, _ []string) error {
-		return s.remove(remote.Path("alerts", channel), "alerts by %s are turned off", channel)
+	cmd := a.command("remove", "Turn off "+channel+" notifications", cobra.NoArgs, func(s *session, _ []string) error {
+		question := fmt.Sprintf("Turn off alerts by %s? The server forgets their settings and their secret.", channel)
+		return s.remove(question, remote.Path("alerts", channel), "alerts by %s are turned off", channel)
 	})
+	return cli.Asks(cmd, "first")
 }
 
 func (a *connection) alertPortal() *cobra.Command {

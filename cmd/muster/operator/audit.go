@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/internal/chain"
+	"muster/internal/cli"
 	"muster/internal/remote"
 	"muster/internal/words"
 )
@@ -20,6 +21,7 @@ func (a *connection) auditCommands() *cobra.Command {
 	list := a.command("list", "Show who changed what, newest first", cobra.NoArgs, func(s *session, _ []string) error {
 		query := remote.Query(s.cmd.Flags(), "who", "from", "to", "search", "before", "limit")
 		return showAnswer(s, http.MethodGet, remote.Path("audit")+query, nil, func(t *table, page *chain.Page) {
+			t.optional("CHANGE")
 			t.row("NUMBER", "TIME", "WHO", "WHAT", "TARGET", "CHANGE")
 			for _, e := range page.Entries {
 				t.row(e.Number, e.Time, e.Who, e.What, e.Target, auditChange(&e))
@@ -43,7 +45,7 @@ func (a *connection) auditCommands() *cobra.Command {
 			t.line("undone: %s of %s by %s", undone.What, undone.Target, undone.Who)
 		})
 	})
-	return group("audit", "Show, export and verify the audit, and undo changes in it", list, export, undo, auditVerifyCommand())
+	return cli.Parent("audit", "Show, export and verify the audit, and undo changes in it", list, export, undo, auditVerifyCommand())
 }
 
 func auditChange(e *chain.Entry) string {
@@ -79,20 +81,23 @@ func auditVerifyCommand() *cobra.Command {
 			if head != "" && head != v.Head {
 				return fmt.Errorf("%s: its last entry has the hash %s, not %s: entries are missing at its end, or the last one was altered", args[0], v.Head, head)
 			}
-			entries := fmt.Sprintf("%d entries, %d to %d, are", v.Entries, v.First, v.Last)
-			if v.Entries == 1 {
-				entries = fmt.Sprintf("1 entry, number %d, is", v.First)
-			}
-			fmt.Fprintf(cmd.OutOrStdout(), "%s whole and in order; %s; the last one has the hash %s\n",
-				entries, beginning(&v), v.Head)
-			if v.Redacted > 0 {
-				fmt.Fprintf(cmd.OutOrStdout(), "recorded erasures have changed %d of them\n", v.Redacted)
-			}
-			return nil
+			return cli.Print(cmd, v, "%s", verdictOf(&v))
 		},
 	}
 	cmd.Flags().StringVar(&head, "head", "", "expected hash of the last entry, as you wrote it down elsewhere")
 	return cmd
+}
+
+func verdictOf(v *chain.Verified) string {
+	entries := fmt.Sprintf("%d entries, %d to %d, are", v.Entries, v.First, v.Last)
+	if v.Entries == 1 {
+		entries = fmt.Sprintf("1 entry, number %d, is", v.First)
+	}
+	text := fmt.Sprintf("%s whole and in order; %s; the last one has the hash %s", entries, beginning(v), v.Head)
+	if v.Redacted > 0 {
+		text += fmt.Sprintf("\nrecorded erasures have changed %d of them", v.Redacted)
+	}
+	return text
 }
 
 // beginning says where an export begins. A full audit drops its oldest entries, and so could a forger.

@@ -6,23 +6,20 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"strings"
-	"time"
 
 	"filippo.io/age"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"muster/internal/cli"
+	"muster/internal/files"
 	"muster/internal/fips"
 	"muster/internal/input"
 	"muster/internal/memory"
 	"muster/internal/remote"
-	"muster/storage/journal"
+	"muster/internal/terminal"
 )
-
-// partial is added to the name of a backup that is not complete.
-const partial = ".partial"
 
 func (a *connection) backupCommand() *cobra.Command {
 	var e encryption
@@ -31,50 +28,40 @@ func (a *connection) backupCommand() *cobra.Command {
 		if path == "-" {
 			return s.backupToPipe(&e)
 		}
-		if remote.Exists(path) {
-			return remote.Usage("%s is there already: name a new file", path)
-		}
-		recipients, err := e.read(s)
-		if err != nil {
-			return err
-		}
-		n, err := s.backup(path+partial, recipients)
-		if err != nil {
-			return err
-		}
-		if err := os.Rename(path+partial, path); err != nil {
-			return err
-		}
-		if err := journal.Dir(filepath.Dir(path)).SyncDir(); err != nil {
-			return err
-		}
-		keep := "It holds the server's private keys: keep it as you keep a password, or encrypt it with --passphrase or --recipient."
-		if recipients != nil {
-			keep = "It is encrypted."
-		}
-		fmt.Fprintf(s.out, "%s: %s. %s\n", path, sizeOf(n), keep)
-		return nil
+		return s.backupToFile(path, &e)
 	})
 	cmd.Long = cmd.Short + `.
 For backups on a schedule, see "muster backups". To bring one back, see "muster restore".`
 	e.flags(cmd.Flags())
-	return cmd
+	return cli.NamesNew(cmd, cli.NoBackups...)
 }
 
-// backup writes a backup to a file, encrypted unless there are no recipients. What is
-// not whole is removed.
-func (s *session) backup(path string, recipients []age.Recipient) (n int64, err error) {
-	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
-	if err != nil {
-		return 0, err
+func (s *session) backupToFile(path string, e *encryption) error {
+	if remote.Exists(path) {
+		return remote.Usage("%s is there already: name a new file", path)
 	}
-	defer func() {
-		if err = errors.Join(err, f.Close()); err != nil {
-			err = errors.Join(err, os.Remove(path))
+	recipients, err := e.read(s)
+	if err != nil {
+		return err
+	}
+	var n int64
+	err = files.WriteWhole(path, func(partial string) error {
+		f, err := os.OpenFile(partial, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+		if err != nil {
+			return err
 		}
-	}()
-	n, err = s.backupTo(f, recipients)
-	return n, errors.Join(err, f.Sync())
+		n, err = s.backupTo(f, recipients)
+		return errors.Join(err, f.Sync(), f.Close())
+	})
+	if err != nil {
+		return err
+	}
+	keep := "It holds the server's private keys: keep it as you keep a password, or encrypt it with --passphrase or --recipient."
+	if recipients != nil {
+		keep = "It is encrypted."
+	}
+	return cli.Print(s.cmd, cli.Fields{"file": path, "bytes": n, "encrypted": recipients != nil},
+		"%s: %s. %s", path, sizeOf(n), keep)
 }
 
 // backupTo writes a backup, encrypted unless there are no recipients.
@@ -109,7 +96,8 @@ func (s *session) download(path string, w io.Writer) (n int64, err error) {
 		return 0, err
 	}
 	defer answer.Close()
-	p := &progress{to: w, told: time.Now(), out: s.notice}
+	p := &receiving{to: w, progress: terminal.StartProgress(s.cmd.ErrOrStderr(), "waiting for the server")}
+	defer p.progress.Stop()
 	if n, err = io.Copy(p, answer); p.fault != nil {
 		return n, fmt.Errorf("what %s sent can't be written here, after %.1f MB: %w; free space, or name a file on another disk", s.Base, float64(n)/1e6, p.fault)
 	} else if err != nil {
@@ -125,23 +113,18 @@ func sizeOf(n int64) string {
 	return fmt.Sprintf("%.1f MB", float64(n)/1e6)
 }
 
-// progress says every second how much went through it.
-type progress struct {
-	to   io.Writer
-	n    int64
-	told time.Time
-	out  io.Writer
-
-	fault error // of writing
+// receiving shows how much has passed through it.
+type receiving struct {
+	to       io.Writer
+	progress *terminal.Progress
+	n        int64
+	fault    error // of writing
 }
 
-func (p *progress) Write(b []byte) (int, error) {
-	n, err := p.to.Write(b)
-	p.n, p.fault = p.n+int64(n), err
-	if time.Since(p.told) > time.Second {
-		p.told = time.Now()
-		fmt.Fprintf(p.out, "%.1f MB\n", float64(p.n)/1e6)
-	}
+func (r *receiving) Write(b []byte) (int, error) {
+	n, err := r.to.Write(b)
+	r.n, r.fault = r.n+int64(n), err
+	r.progress.Step("received " + sizeOf(r.n))
 	return n, err
 }
 

@@ -8,6 +8,8 @@ import (
 	"syscall"
 	"testing"
 
+	"muster/internal/cli"
+
 	"github.com/spf13/cobra"
 )
 
@@ -22,6 +24,7 @@ func TestBackupToFullDisk(t *testing.T) {
 	defer s.Close()
 	root := &cobra.Command{Use: "muster", SilenceUsage: true, SilenceErrors: true}
 	AddCommands(root)
+	cli.Finish(root, nil)
 	root.SetArgs([]string{"backup", "-", "--url", s.URL, "--token", "t"})
 	root.SetOut(fullDisk{})
 	err := root.ExecuteContext(t.Context())

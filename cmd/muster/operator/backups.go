@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/internal/backups"
+	"muster/internal/cli"
 	"muster/internal/remote"
 )
 
@@ -38,7 +39,7 @@ func (a *connection) backupsCommands() *cobra.Command {
 	schedule.Long = `schedule makes the server back itself up at 04:00 in its time zone, each day or each Sunday.
 The first backup is made within a minute. "muster serve --backup-dir" names the folder.`
 	schedule.Flags().IntVar(&in.Keep, "keep", 0, "how many backups stay in the folder (default: unchanged, at first 7)")
-	return group("backups", "Let the server back itself up, by schedule or now", list, now, schedule)
+	return cli.Parent("backups", "Let the server back itself up, by schedule or now", list, now, schedule)
 }
 
 func showSchedule(t *table, s *backups.Schedule) {

@@ -13,6 +13,7 @@ import (
 	"muster/internal/input"
 	"muster/internal/pasted"
 	"muster/internal/remote"
+	"muster/internal/terminal"
 )
 
 // checkCommand tests the way to a server. It needs neither a data directory nor a login.
@@ -85,7 +86,7 @@ func (a *connection) check(cmd *cobra.Command, o sdk.CheckOptions, dir string) e
 	if a.json {
 		err = json.NewEncoder(cmd.OutOrStdout()).Encode(d)
 	} else {
-		_, err = fmt.Fprint(cmd.OutOrStdout(), d)
+		_, err = fmt.Fprint(terminal.Wrapping(cmd.OutOrStdout()), d)
 	}
 	if err == nil && !d.OK {
 		err = errors.New(`the check failed; "muster help guides/connection-problems" explains each step`)

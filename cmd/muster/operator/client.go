@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"muster/admin"
+	"muster/internal/cli"
 	"muster/internal/input"
 	"muster/internal/remote"
 	"muster/server"
@@ -48,13 +49,15 @@ func showAnswer[T any](s *session, method, path string, in any, render func(t *t
 	return s.show(func(t *table) { render(t, &answer) })
 }
 
-// remove deletes something, and prints a notice if that worked.
-func (s *session) remove(path, format string, args ...any) error {
+// remove deletes something after a question, and prints a notice if that worked.
+func (s *session) remove(question, path, format string, args ...any) error {
+	if err := cli.Confirm(s.cmd, question); err != nil {
+		return err
+	}
 	if err := s.call(http.MethodDelete, path, nil, nil); err != nil {
 		return err
 	}
-	fmt.Fprintf(s.notice, format+"\n", args...)
-	return nil
+	return s.done(format, args...)
 }
 
 // allPages reads a list page by page. add appends a page to what was read, and

@@ -18,6 +18,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/admin"
+	"muster/internal/cli"
 	"muster/internal/input"
 	"muster/internal/machine"
 	"muster/internal/remote"
@@ -28,10 +29,10 @@ import (
 )
 
 func (a *connection) clusterCommands() *cobra.Command {
-	return group("cluster", "Manage a cluster of servers",
+	return cli.Parent("cluster", "Manage a cluster of servers",
 		a.clusterInitCommand(), a.clusterInviteCommand(), a.clusterJoinCommand(), a.clusterStatusCommand(),
 		a.clusterTransferCommand(), a.clusterPromoteCommand(), a.clusterWaitCommand(), a.clusterRemoveCommand(), a.clusterAddressCommand(), a.clusterRecoverCommand(),
-		a.clusterExportCommand(), a.clusterImportCommand())
+		cli.NamesNew(a.clusterExportCommand()), a.clusterImportCommand())
 }
 
 // nodeFlags are how a node is known to the others.
@@ -74,8 +75,10 @@ func (a *connection) clusterInitCommand() *cobra.Command {
 		if err := s.awaitLeader(); err != nil {
 			return err
 		}
-		fmt.Fprintf(s.out, "this server is node %s of a cluster now; other nodes reach it at %s\nto add a node, run \"muster cluster invite\" here\n", in.Name, in.Address)
-		return nil
+		return s.show(func(t *table) {
+			t.line("this server is node %s of a cluster now; other nodes reach it at %s", in.Name, in.Address)
+			t.line(`to add a node, run "muster cluster invite" here`)
+		})
 	})
 	nodeFlags(cmd, &in)
 	return cmd
@@ -129,11 +132,12 @@ func (a *connection) clusterJoinCommand() *cobra.Command {
 			}
 			data := dataDir(cmd, a.Data)
 			invitation, reason, err := from.invitation(args, data, in.Name)
-			if reason != "" {
-				fmt.Fprintln(cmd.OutOrStdout(), reason)
-			}
-			if err != nil || reason != "" {
+			if err != nil {
 				return err
+			}
+			result := cli.Fields{"data": data, "node": in.Name, "joined": reason == ""}
+			if reason != "" {
+				return cli.Print(cmd, result, "%s", reason)
 			}
 			kind := cluster.Full
 			if witness {
@@ -149,8 +153,7 @@ func (a *connection) clusterJoinCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			fmt.Fprintf(cmd.OutOrStdout(), "%s belongs to node %s of the cluster now\n%s\n", data, in.Name, start)
-			return nil
+			return cli.Print(cmd, result, "%s belongs to node %s of the cluster now\n%s", data, in.Name, start)
 		},
 	}
 	nodeFlags(cmd, &in)
@@ -223,6 +226,7 @@ func showCluster(t *table, v *admin.ClusterStatus) {
 		t.line("a single server; \"muster cluster init\" makes it a cluster")
 		return
 	}
+	t.optional("SINCE", "CLOCK", "DISK FREE", "VERSION")
 	t.row("NODE", "ROLE", "BEHIND", "DISK FREE", "CLOCK", "VERSION", "SINCE", "ADDRESS")
 	for _, n := range v.Nodes {
 		if !n.Reachable {
@@ -244,8 +248,7 @@ func (a *connection) clusterTransferCommand() *cobra.Command {
 		if err := s.call(http.MethodPut, remote.Path("cluster", "leader"), &admin.NewLeader{Node: args[0]}, nil); err != nil {
 			return err
 		}
-		fmt.Fprintf(s.notice, "node %s leads, after %v\n", args[0], time.Since(began).Round(time.Millisecond))
-		return nil
+		return s.done("node %s leads, after %v", args[0], time.Since(began).Round(time.Millisecond))
 	})
 }
 
@@ -254,16 +257,10 @@ const promoteCost = "A promotion is for a main or standby whose other node is lo
 	"Make sure that the other node is off, or both may serve and count apart."
 
 func (a *connection) clusterPromoteCommand() *cobra.Command {
-	var yes bool
 	var loss time.Duration
 	cmd := a.command("promote", "Let this node serve alone: a standby, a main without its standby, or a diverged node", cobra.NoArgs, func(s *session, _ []string) error {
-		if !yes {
-			var v admin.ClusterStatus
-			if err := s.call(http.MethodGet, remote.Path("cluster"), nil, &v); err != nil {
-				return err
-			}
-			cost := cmp.Or(v.Promotion, promoteCost)
-			return fmt.Errorf("nothing was changed. %s To go on, run it again with --yes", cost)
+		if err := s.confirmPromotion(); err != nil {
+			return err
 		}
 		var done admin.Promotion
 		if err := s.call(http.MethodPost, remote.Path("cluster", "promotion"), &admin.AcceptedLoss{Seconds: new(int(loss.Seconds()))}, &done); err != nil {
@@ -273,13 +270,26 @@ func (a *connection) clusterPromoteCommand() *cobra.Command {
 		if err := s.awaitLeader(); err != nil {
 			return err
 		}
-		fmt.Fprintln(s.notice, `this node serves devices now; run "muster cluster invite" for each further node. `+
+		return s.done(`this node serves devices now; run "muster cluster invite" for each further node. ` +
 			"A standby joins with --standby")
-		return nil
 	})
-	cmd.Flags().BoolVar(&yes, "yes", false, "confirm that the other node is off, and accept the possible loss")
 	cmd.Flags().DurationVar(&loss, "loss", admin.LossDefault, "refuse if changes from a longer time than this could be lost")
-	return cmd
+	return cli.Asks(cmd, "whether the other node is off and you accept the possible loss (a script needs --yes)")
+}
+
+func (s *session) confirmPromotion() error {
+	if cli.Yes(s.cmd) {
+		return nil
+	}
+	var v admin.ClusterStatus
+	if err := s.call(http.MethodGet, remote.Path("cluster"), nil, &v); err != nil {
+		return err
+	}
+	cost := cmp.Or(v.Promotion, promoteCost)
+	if !cli.WillAsk(s.cmd) {
+		return fmt.Errorf("nothing was changed. %s To go on, run it again with --yes", cost)
+	}
+	return cli.Confirm(s.cmd, cost+" Promote this node?")
 }
 
 func (a *connection) clusterWaitCommand() *cobra.Command {
@@ -292,14 +302,20 @@ func (a *connection) clusterWaitCommand() *cobra.Command {
 			}
 			wait.Seconds = int(d.Seconds())
 		}
-		return s.call(http.MethodPut, remote.Path("cluster", "wait"), &wait, nil)
+		if err := s.call(http.MethodPut, remote.Path("cluster", "wait"), &wait, nil); err != nil {
+			return err
+		}
+		return s.show(func(*table) {})
 	})
 }
 
 func (a *connection) clusterRemoveCommand() *cobra.Command {
-	return a.command("remove NODE", "Remove a node permanently", cobra.ExactArgs(1), func(s *session, args []string) error {
-		return s.remove(remote.Path("cluster", "nodes", args[0]), "node %s is no member any more; when it has ended, remove its data directory", args[0])
+	cmd := a.command("remove NODE", "Remove a node permanently", cobra.ExactArgs(1), func(s *session, args []string) error {
+		question := fmt.Sprintf("Remove the node %s? To come back, it has to join with an empty data directory.", args[0])
+		return s.remove(question, remote.Path("cluster", "nodes", args[0]),
+			"node %s is no member any more; when it has ended, remove its data directory", args[0])
 	})
+	return cli.Asks(cmd, "first")
 }
 
 func (a *connection) clusterAddressCommand() *cobra.Command {
@@ -307,8 +323,7 @@ func (a *connection) clusterAddressCommand() *cobra.Command {
 		if err := s.call(http.MethodPut, remote.Path("cluster", "nodes", args[0], "address"), &admin.NodeAddress{Address: args[1]}, nil); err != nil {
 			return err
 		}
-		fmt.Fprintf(s.notice, "the other nodes reach node %s at %s from now on\n", args[0], args[1])
-		return nil
+		return s.done("the other nodes reach node %s at %s from now on", args[0], args[1])
 	})
 }
 
@@ -322,17 +337,19 @@ const restoredCost = "This is a restored backup, so the other nodes won't give w
 
 func (a *connection) clusterRecoverCommand() *cobra.Command {
 	var in admin.NewNode
-	var force, yes bool
+	var force bool
 	cmd := &cobra.Command{
 		Use: "recover", Short: "Continue with this node alone, after the others were lost or a backup was restored",
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			data, cost, next := existingDataDir(cmd, a.Data), recoverCost, replica.CarryOver+"\n"
+			data, cost, next := existingDataDir(cmd, a.Data), recoverCost, "\n"+replica.CarryOver
 			if replica.IsRestored(data) {
 				cost, next = restoredCost, ""
 			}
-			if !yes && input.IsTerminal(cmd.InOrStdin()) { // scripts of earlier releases don't know the flag
-				return errors.New("nothing was changed. " + cost + " To go on, run it again with --yes")
+			if asksUnlessScript(cmd) {
+				if err := cli.Agree(cmd, cost+" Go on with "+data+" alone?", "nothing was changed"); err != nil {
+					return err
+				}
 			}
 			if err := completeNode(&in); err != nil {
 				return err
@@ -340,14 +357,13 @@ func (a *connection) clusterRecoverCommand() *cobra.Command {
 			if err := replica.Recover(cmd.Context(), data, replica.Self{Name: in.Name, Address: in.Address, Listen: in.Listen}, force); err != nil {
 				return err
 			}
-			fmt.Fprintf(cmd.OutOrStdout(), "the next start of %s goes on as a cluster of one. %s\n%s", data, cost, next)
-			return nil
+			return cli.Print(cmd, cli.Fields{"data": data, "cost": cost},
+				"the next start of %s goes on as a cluster of one. %s%s", data, cost, next)
 		},
 	}
 	nodeFlags(cmd, &in)
 	cmd.Flags().BoolVar(&force, "force", false, "do it although another node answers")
-	cmd.Flags().BoolVar(&yes, "yes", false, "confirm that the other nodes are lost, and accept the possible loss")
-	return cmd
+	return cli.Asks(cmd, "whether the other nodes are lost and you accept the possible loss")
 }
 
 // Counts that an old main has and the promoted node lacks are carried over in a file. [HA-10]
@@ -375,8 +391,8 @@ func (a *connection) clusterExportCommand() *cobra.Command {
 		if file.Partial {
 			s.notices([]string{partialExport})
 		}
-		fmt.Fprintf(s.out, "%s: on a node that serves devices, \"muster cluster import\" counts what is missing there\n", args[0])
-		return nil
+		return cli.Print(s.cmd, cli.Fields{"file": args[0], "partial": file.Partial},
+			`%s: on a node that serves devices, "muster cluster import" counts what is missing there`, args[0])
 	})
 }
 
@@ -390,19 +406,15 @@ func (a *connection) clusterImportCommand() *cobra.Command {
 		if err := json.Unmarshal(text, &in); err != nil || in.Cluster == "" {
 			return fmt.Errorf("%s was not written by \"muster cluster export\", or is damaged", args[0])
 		}
-		var out admin.Brought
-		if err := s.call(http.MethodPost, remote.Path("cluster", "uncounted"), &in, &out); err != nil {
-			return err
-		}
-		if out.Uses == 0 {
-			fmt.Fprintf(s.out, "no use of node %s was missing\n", in.Node)
-			return nil
-		}
-		if out.Uses == 1 {
-			fmt.Fprintf(s.out, "1 use of node %s was missing, and counts now\n", in.Node)
-			return nil
-		}
-		fmt.Fprintf(s.out, "%s uses of node %s were missing, and count now\n", words.Number(out.Uses), in.Node)
-		return nil
+		return showAnswer(s, http.MethodPost, remote.Path("cluster", "uncounted"), &in, func(t *table, out *admin.Brought) {
+			switch out.Uses {
+			case 0:
+				t.line("no use of node %s was missing", in.Node)
+			case 1:
+				t.line("1 use of node %s was missing, and counts now", in.Node)
+			default:
+				t.line("%s uses of node %s were missing, and count now", words.Number(out.Uses), in.Node)
+			}
+		})
 	})
 }

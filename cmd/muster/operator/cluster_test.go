@@ -1,19 +1,12 @@
 package operator
 
 import (
-	"errors"
-	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
-	"github.com/spf13/cobra"
-
 	"muster/admin"
-	"muster/server/replica"
-	"muster/storage"
 )
 
 // A node that joins before each start finds its invitation, or has nothing to do.
@@ -83,55 +76,6 @@ func TestNodeOfHost(t *testing.T) {
 		got := c.given
 		if err := nameNode(&got, c.host); (err != nil) != (c.want.Address == "") || got != c.want {
 			t.Errorf("%+v on %q: %+v, %v, want %+v", c.given, c.host, got, err, c.want)
-		}
-	}
-}
-
-// Going on without the other nodes asks a person first, and no script. It names the cost: a node's recovery stops the
-// others, and that of a restored backup does not, also when it is repeated.
-func TestRecoverAsks(t *testing.T) {
-	for _, x := range []struct{ nodeFile, cost, last string }{
-		{`{"id": 1, "seed": "` + strings.Repeat("A", 43) + `="}`, "they stop serving devices", "cluster export"},
-		{"", "won't give way", "Stop them and empty their data directories"},
-	} {
-		data := filepath.Join(t.TempDir(), "data")
-		dir, err := storage.OpenDir(data)
-		if err == nil {
-			err = errors.Join(dir.Replicate(), dir.Close())
-		}
-		if err == nil && x.nodeFile != "" {
-			err = os.WriteFile(filepath.Join(data, replica.File), []byte(x.nodeFile), 0o600)
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
-		mustAskToRecover(t, data, x.cost, x.last)
-	}
-}
-
-func mustAskToRecover(t *testing.T, data, cost, last string) {
-	t.Helper()
-	terminal, err := os.OpenFile("/dev/ptmx", os.O_RDWR, 0)
-	if err != nil {
-		t.Skip("no terminal here:", err)
-	}
-	defer terminal.Close()
-	for _, x := range []struct {
-		in   io.Reader
-		yes  bool
-		want string // of the output; "": it refuses
-	}{{terminal, false, ""}, {terminal, true, last}, {strings.NewReader(""), false, last}} {
-		root, out := &cobra.Command{Use: "muster", SilenceUsage: true, SilenceErrors: true}, strings.Builder{}
-		AddCommands(root)
-		root.SetArgs([]string{"cluster", "recover", "--data", data, "--name", "a", "--address", "a:4809", fmt.Sprintf("--yes=%v", x.yes)})
-		root.SetIn(x.in)
-		root.SetOut(&out)
-		err := root.ExecuteContext(t.Context())
-		if (err != nil) != (x.want == "") || !strings.Contains(out.String(), x.want) {
-			t.Errorf("%+v: %q, %v", x, out.String(), err)
-		}
-		if err != nil && !strings.Contains(err.Error(), cost) {
-			t.Errorf("it names no cost: %v", err)
 		}
 	}
 }

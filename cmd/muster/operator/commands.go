@@ -6,13 +6,14 @@ import (
 	"io"
 	"net/http"
 	"strings"
-	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"muster/internal/cli"
 	"muster/internal/input"
 	"muster/internal/remote"
+	"muster/internal/terminal"
 	"muster/internal/web"
 	"muster/server"
 )
@@ -33,7 +34,7 @@ func AddCommands(root *cobra.Command) {
 	f.StringVar(&a.Token, "token", "", "token for the admin API (MUSTER_TOKEN; default: the machine's own token in the data directory)")
 	f.StringVar(&a.CA, "ca", "", "PEM file with the certificate to trust for the admin API (MUSTER_CA; default: the system's, and the one in the data directory)")
 	f.StringVar(&a.Data, "data", server.DataDefault, "data directory of a server on this machine (MUSTER_DATA; if the default has no server, the installed service's directory)")
-	f.BoolVar(&a.json, "json", false, "print the API's answer as JSON")
+	f.BoolVar(&a.json, "json", false, "print the result as JSON")
 	root.AddCommand(
 		a.importCommand(), a.activateCommand(), a.activationCommands(), a.licenseCommands(), a.itemCommands(), a.projectCommands(), a.deviceCommands(), a.deviceLicenseCommands(), a.keyCommand(),
 		a.statusCommand(), a.tokenCommands(), a.vendorKeyCommands(), a.addressCommands(), a.portalCommands(), a.ticketCommands(), a.clockCommands(), a.backupCommand(), a.clusterCommands(),
@@ -42,30 +43,7 @@ func AddCommands(root *cobra.Command) {
 		a.backupsCommands(), a.checkCommand(), a.freeSeatsCommand(), verifyCommand(), restoreCommand(), recoverCommand(), certificateCommands(),
 	)
 	a.completeNames(root)
-	remote.ExplainArgs(root)
 	input.Commands(root)
-}
-
-// group is a command that only holds others.
-func group(use, short string, commands ...*cobra.Command) *cobra.Command {
-	cmd := &cobra.Command{
-		Use: use, Short: short, RunE: Group,
-	}
-	cmd.AddCommand(commands...)
-	return cmd
-}
-
-// Group runs a command that only holds others.
-func Group(cmd *cobra.Command, args []string) error {
-	if len(args) == 0 {
-		return cmd.Help()
-	}
-	cmd.SuggestionsMinimumDistance = 2
-	hint := "see"
-	if names := cmd.SuggestionsFor(args[0]); len(names) > 0 {
-		hint = fmt.Sprintf("did you mean %q? See", names[0])
-	}
-	return remote.Usage("%s has no command %q; %s \"%s --help\"", cmd.CommandPath(), args[0], hint, cmd.CommandPath())
 }
 
 // session is one command's talk with the server.
@@ -95,14 +73,16 @@ func (a *connection) command(use, short string, args cobra.PositionalArgs, run f
 
 // session begins a command's talk with the server.
 func (a *connection) session(cmd *cobra.Command) (*session, error) {
-	a.DataGiven = cmd.Flags().Changed("data")
-	client, err := program.Connect(cmd.Context(), a.Flags)
+	client, err := cli.Connect(cmd, &program, a.Flags)
 	if err != nil {
 		return nil, err
 	}
 	s := &session{
-		client: client, ctx: cmd.Context(), cmd: cmd, json: a.json,
-		in: cmd.InOrStdin(), out: cmd.OutOrStdout(), notice: cmd.ErrOrStderr(),
+		client: client, ctx: cmd.Context(), cmd: cmd, json: a.json || formatOf(cmd) == "json",
+		in: cmd.InOrStdin(), out: cmd.OutOrStdout(), notice: terminal.Wrapping(cmd.ErrOrStderr()),
+	}
+	if a.json && s.wantsFile() {
+		cli.Warn(cmd, "--json is ignored, since --format is given")
 	}
 	client.Heard = s.tellAge
 	return s, nil
@@ -140,12 +120,17 @@ func (s *session) severalOf(flags ...string) { s.notices(remote.Several(s.cmd.Fl
 // show prints the last answer: as it came with --json, else as render does.
 func (s *session) show(render func(t *table)) error {
 	if s.json {
-		_, err := s.out.Write(s.Raw)
-		return err
+		return cli.PrintAnswer(s.cmd, s.Raw)
 	}
-	t := &table{tabwriter.NewWriter(s.out, 0, 0, 2, ' ', 0)}
+	t := &table{terminal.NewTable(s.out)}
 	render(t)
 	return t.w.Flush()
+}
+
+// done ends a command that has no output but a notice, or the last answer with --json.
+func (s *session) done(format string, args ...any) error {
+	fmt.Fprintf(s.notice, format+"\n", args...)
+	return s.show(func(*table) {})
 }
 
 // notices prints what the operator should know beside the output.
@@ -163,7 +148,10 @@ func (s *session) lines(lines []string) {
 }
 
 // table is output in aligned columns.
-type table struct{ w *tabwriter.Writer }
+type table struct{ w *terminal.Table }
+
+// optional names the columns that a narrow terminal may leave out, the least useful first.
+func (t *table) optional(headings ...string) { t.w.Optional = headings }
 
 func (t *table) row(cells ...any) {
 	for i, cell := range cells {

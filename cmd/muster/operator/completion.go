@@ -11,7 +11,7 @@ import (
 	"muster/internal/remote"
 )
 
-// completeNames lets the Tab key offer projects and items, wherever the usage line of a command names one.
+// completeNames lets the Tab key offer projects, licenses and items, wherever the usage line of a command names one.
 func (a *connection) completeNames(parent *cobra.Command) {
 	for _, c := range parent.Commands() {
 		a.completeNames(c)
@@ -42,6 +42,14 @@ var namesOf = map[string]func(*session) ([]string, error){
 		err = s.call(http.MethodGet, remote.Path("projects"), nil, &list)
 		for _, p := range list.Projects {
 			names = append(names, cobra.CompletionWithDesc(p.ID, p.Name))
+		}
+		return names, err
+	},
+	"LICENSE": func(s *session) (names []string, err error) {
+		var list admin.LicenseFileList
+		err = s.call(http.MethodGet, remote.Path("license-files"), nil, &list)
+		for _, f := range list.LicenseFiles {
+			names = append(names, cobra.CompletionWithDesc(f.LicenseID, cmp.Or(f.Title, f.Alias)))
 		}
 		return names, err
 	},

@@ -11,6 +11,7 @@ import (
 	"muster/admin"
 	"muster/engine"
 	"muster/internal/calendar"
+	"muster/internal/cli"
 	"muster/internal/remote"
 	"muster/internal/words"
 	"muster/license"
@@ -31,7 +32,7 @@ func (a *connection) deviceCommands() *cobra.Command {
 	history := a.command("history UUID", "Show the latest records of a device", cobra.ExactArgs(1), func(s *session, args []string) error {
 		return s.records(remote.Path("devices", args[0], "history"))
 	})
-	return group("device", "Manage single devices by client UUID", a.findDevicesCommand(), a.refusedDevicesCommand(), show, history, label,
+	return cli.Parent("device", "Manage single devices by client UUID", a.findDevicesCommand(), a.refusedDevicesCommand(), show, history, label,
 		a.deviceCommand("block", "Refuse a device (error 161), such as a stolen laptop"),
 		a.deviceCommand("unblock", "Serve a blocked device again"),
 		a.deviceCommand("remove", "Forget a device that holds no seat: its place is free for a new device after a day"),
@@ -57,8 +58,8 @@ func (a *connection) clearCloneCommand() *cobra.Command {
 	})
 	f := cmd.Flags()
 	f.Bool("all", false, "all clones")
-	f.String("project", "", "with --all: that came through this project")
-	f.String("item", "", "with --all: that have or had a seat on this item, LicenseId/ItemId")
+	f.String("project", "", "only those that came through this project; with --all")
+	f.String("item", "", "only those that have or had a seat on this item, LicenseId/ItemId; with --all")
 	return cmd
 }
 
@@ -172,10 +173,10 @@ func (a *connection) findDevicesCommand() *cobra.Command {
 	})
 	cmd.Aliases = []string{"list"}
 	f := cmd.Flags()
-	f.String("search", "", "a part of the label, or the first characters of the client UUID")
+	f.String("search", "", "only devices with this part of a label, or these first characters of a client UUID")
 	f.String("project", "", "only devices that used this project")
 	f.String("item", "", "only devices that have or had a seat on this item, LicenseId/ItemId")
-	f.String("state", "", "held (has a seat or a grant now), surplus (its seat is over a limit), "+
+	f.String("state", "", "only this state: held (has a seat or a grant now), surplus (its seat is over a limit), "+
 		"offline (has borrowed it, or has a device license), blocked or clone")
 	f.String("sort", "", "name, or oldest or newest by last contact; shows only the first devices, up to --limit")
 	f.Uint32("after", 0, "continue after this number, from the end of the previous list")
@@ -184,6 +185,7 @@ func (a *connection) findDevicesCommand() *cobra.Command {
 }
 
 func (s *session) showDevices(t *table, page *admin.DevicePage) {
+	t.optional("APPLICATIONS", "BLOCKED")
 	t.row("DEVICE", "LABEL", "BLOCKED", "APPLICATIONS", "SEATS ON")
 	for _, d := range page.Devices {
 		var held []string
@@ -216,6 +218,7 @@ func (a *connection) refusedDevicesCommand() *cobra.Command {
 	cmd := a.command("refused", "List the devices that were refused in the last 7 days, and not served since", cobra.NoArgs, func(s *session, _ []string) error {
 		return showAnswer(s, http.MethodGet, remote.Path("refused-devices")+remote.Query(s.cmd.Flags(), "project", "item", "limit"), nil, func(t *table, list *admin.RefusedDevices) {
 			s.noteLostRecords(list.KnownFrom)
+			t.optional("REQUEST", "SINCE", "PROJECT", "ITEM", "LAST")
 			t.row("DEVICE", "LABEL", "CODE", "WHY", "ITEM", "PROJECT", "SINCE", "LAST", "REQUEST")
 			for _, d := range list.Devices {
 				if d.QueuePosition > 0 {
@@ -228,7 +231,7 @@ func (a *connection) refusedDevicesCommand() *cobra.Command {
 	})
 	f := cmd.Flags()
 	f.String("project", "", "only the devices of this project")
-	f.String("item", "", "refused on this item, LicenseId/ItemId")
+	f.String("item", "", "only those refused on this item, LicenseId/ItemId")
 	f.Uint("limit", 50, "how many")
 	return cmd
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/admin"
+	"muster/internal/cli"
 	"muster/internal/itemwords"
 	"muster/internal/remote"
 	"muster/internal/words"
@@ -23,15 +24,15 @@ func (a *connection) deviceLicenseCommands() *cobra.Command {
 	show := a.command("show NUMBER", "Print a device license again", cobra.ExactArgs(1), func(s *session, args []string) error {
 		return showAnswer(s, http.MethodGet, remote.Path("device-licenses", args[0]), nil, printDeviceLicense)
 	})
-	return group("device-license", "License machines that can't reach this server", a.issueDeviceLicenseCommand(), list, show)
+	return cli.Parent("device-license", "License machines that can't reach this server", a.issueDeviceLicenseCommand(), list, show)
 }
 
 func (a *connection) issueDeviceLicenseCommand() *cobra.Command {
 	var in admin.NewDeviceLicense
-	var yes bool
 	const short = "Print a license for the machine that shows this device code; it can't be taken back"
 	cmd := a.command("issue CODE", short, cobra.MinimumNArgs(1), func(s *session, args []string) error {
 		in.Code = strings.Join(args, " ")
+		yes := cli.Yes(s.cmd)
 		if !yes {
 			if err := s.confirmDeviceLicense(&in); err != nil {
 				return err
@@ -56,8 +57,7 @@ func (a *connection) issueDeviceLicenseCommand() *cobra.Command {
 	f.Uint64Var(&in.Uses, "uses", 0, "scans or pages that the device gets")
 	f.Uint32Var(&in.Instances, "instances", 0, "number of instances, for a concurrent-instance item (default: 1)")
 	f.StringVar(&in.Label, "label", "", "what people call the device")
-	f.BoolVar(&yes, "yes", false, "do not ask")
-	return cmd
+	return cli.Asks(cmd, "first (a script needs --yes)")
 }
 
 func (s *session) confirmDeviceLicense(in *admin.NewDeviceLicense) error {
@@ -78,7 +78,7 @@ func (s *session) confirmDeviceLicense(in *admin.NewDeviceLicense) error {
 	if !s.canAsk() {
 		return fmt.Errorf("nothing was issued: the %s; add --yes to agree", takes)
 	}
-	return s.agree("The "+takes+". Issue it?", "nothing was issued")
+	return cli.Agree(s.cmd, "The "+takes+". Issue it?", "nothing was issued")
 }
 
 func (s *session) warnOfUnknownMachine(l *admin.DeviceLicense) {
@@ -91,6 +91,7 @@ func (s *session) warnOfUnknownMachine(l *admin.DeviceLicense) {
 func printDeviceLicense(t *table, l *admin.DeviceLicense) { t.line("%s", l.Text) }
 
 func showDeviceLicenses(t *table, list *admin.DeviceLicenseList) {
+	t.optional("ISSUED", "DEVICE", "USES")
 	t.row("NUMBER", "DEVICE", "LABEL", "ITEM", "USES", "ISSUED", "LAST DAY")
 	for _, l := range list.Licenses {
 		t.row(l.Serial, l.Device, l.Label, l.Item, l.Uses, l.Issued, admin.LastDay(l.Until))

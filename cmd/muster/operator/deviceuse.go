@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/admin"
+	"muster/internal/cli"
 	"muster/internal/remote"
 	"muster/internal/words"
 	"muster/license"
@@ -58,6 +59,7 @@ func (s *session) deviceUsePath(args []string) (string, error) {
 }
 
 func showDeviceUse(t *table, use *admin.UseByDevice) {
+	t.optional("DISPUTED", "PERIOD", "PROJECT", "WAITED", "REFUSALS", "ITEM")
 	t.row("PERIOD", "DEVICE", "LABEL", "ITEM", "PROJECT", "USES", "HELD", "WAITED", "REFUSALS", "DISPUTED")
 	for _, d := range use.Devices {
 		t.row(d.Period, d.Device, d.Label, d.Item, d.Project, d.Uses, words.Hours(d.HeldSeconds),
@@ -82,12 +84,11 @@ func showDeviceUse(t *table, use *admin.UseByDevice) {
 
 // countUseCommand shows or changes whether use is counted by device.
 func (a *connection) countUseCommand() *cobra.Command {
-	var yes bool
 	const short = "Show or set whether use is counted by device; off deletes the stored use of all devices"
 	cmd := a.command("count-use [on|off]", short, cobra.MaximumNArgs(1), func(s *session, args []string) error {
 		method, in := http.MethodGet, any(nil)
 		if len(args) == 1 {
-			if err := s.agreeToCountUse(args[0], yes); err != nil {
+			if err := s.agreeToCountUse(args[0]); err != nil {
 				return err
 			}
 			method, in = http.MethodPut, admin.DeviceUseSetting{Enabled: args[0] == "on"}
@@ -99,18 +100,17 @@ func (a *connection) countUseCommand() *cobra.Command {
 			t.row("use is counted by device", is.Enabled)
 		})
 	})
-	cmd.Flags().BoolVar(&yes, "yes", false, "with off: delete without asking")
-	return cmd
+	return cli.Asks(cmd, "before it deletes (a script needs --yes)")
 }
 
-func (s *session) agreeToCountUse(setting string, yes bool) error {
+func (s *session) agreeToCountUse(setting string) error {
 	switch {
 	case setting != "on" && setting != "off":
 		return remote.Usage("%q is no setting: say on or off", setting)
-	case setting == "on" || yes:
+	case setting == "on" || cli.Yes(s.cmd):
 		return nil
 	case !s.canAsk():
 		return remote.Usage("off deletes the stored use of all devices: add --yes to confirm")
 	}
-	return s.agree("Delete the stored use of all devices, and stop counting it?", "nothing was changed")
+	return cli.Agree(s.cmd, "Delete the stored use of all devices, and stop counting it?", "nothing was changed")
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"muster/internal/cli"
 	"muster/internal/remote"
 )
 
@@ -23,6 +24,7 @@ func runBoth(t *testing.T, args ...string) (out, beside string, err error) {
 	t.Helper()
 	root := &cobra.Command{Use: "muster", SilenceUsage: true, SilenceErrors: true}
 	AddCommands(root)
+	cli.Finish(root, nil)
 	var stdout, stderr bytes.Buffer
 	root.SetArgs(args)
 	root.SetIn(strings.NewReader(""))

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"muster/admin"
+	"muster/internal/cli"
 	"muster/internal/remote"
 	"muster/internal/web"
 	"muster/license"
@@ -21,7 +22,7 @@ import (
 type importFlags struct {
 	flags                      *pflag.FlagSet
 	project, newProject, trust string
-	preview, yes, deviceLabels bool
+	preview, deviceLabels      bool
 	checkKey                   bool   // a preview fails for a key that is not trusted
 	keyOfFile                  string // fingerprint of the key file that the caller has named
 }
@@ -29,7 +30,6 @@ type importFlags struct {
 func (f *importFlags) bind(flags *pflag.FlagSet) {
 	f.flags = flags
 	flags.BoolVar(&f.preview, "preview", false, "show what the import would do, and change nothing")
-	flags.BoolVar(&f.yes, "yes", false, "do not ask at a terminal, except whether to trust a new key")
 	flags.StringVar(&f.project, "project", "", "id or name of the project that gets the new items")
 	flags.StringVar(&f.newProject, "new-project", "",
 		"name of a new project for the items (default: the name of the license)")
@@ -72,6 +72,8 @@ func encoded(q url.Values) string {
 	return "?" + q.Encode()
 }
 
+const beforeALoss = "before a revision that takes something away"
+
 func (a *connection) importCommand() *cobra.Command {
 	var f importFlags
 	var anyKey bool
@@ -96,14 +98,14 @@ func (a *connection) importCommand() *cobra.Command {
 		})
 	cmd.Long = `import imports a license file, or a newer revision of one. At the first license of a vendor it shows
 the vendor's name and the fingerprint of the key, and asks whether to trust it. Scripts give --trust FINGERPRINT.
-If a revision takes something away, it prints a warning, and at a terminal it asks first.
+If a revision takes something away, it prints a warning.
 
 License files of older tools do not contain the key. Name the vendor's key file behind such a file.
 
 --preview exits with 1 if the key is not trusted yet, unless --trust or a key file names it.`
 	f.bind(cmd.Flags())
 	cmd.Flags().BoolVar(&anyKey, "any-key", false, "let --preview succeed also if the vendor's key is not trusted yet")
-	return cmd
+	return cli.Asks(cmd, beforeALoss)
 }
 
 func (s *session) readImportFiles(paths []string) (files admin.ImportFiles, err error) {
@@ -137,7 +139,7 @@ func (s *session) importFiles(files admin.ImportFiles, f *importFlags) error {
 	if f.preview {
 		return s.previewImport(files, f)
 	}
-	if err := s.confirmLosses(files, f.yes); err != nil {
+	if err := s.confirmLosses(files); err != nil {
 		return err
 	}
 	var r admin.ImportResult
@@ -195,16 +197,16 @@ func projectsOf(items []admin.Item) (ids []string) {
 }
 
 // confirmLosses warns of what a revision takes away, and asks a person before it does. A script goes on.
-func (s *session) confirmLosses(files admin.ImportFiles, yes bool) error {
+func (s *session) confirmLosses(files admin.ImportFiles) error {
 	p, err := s.previewOf(files)
 	if errors.As(err, new(*web.Problem)) || errors.Is(err, errOlderServer) {
 		return nil // the import says why it refuses the file
 	}
 	s.notices(p.Losses)
-	if err != nil || len(p.Losses) == 0 || yes || !s.canAsk() {
+	if err != nil || len(p.Losses) == 0 || !asksUnlessScript(s.cmd) {
 		return err
 	}
-	return s.agree("The import can't be undone. Import this revision?", "the license is not imported")
+	return cli.Agree(s.cmd, "The import can't be undone. Import this revision?", "the license is not imported")
 }
 
 var errOlderServer = errors.New(`this server is of an older release, which can't trust a vendor at the import; ` +
@@ -276,6 +278,7 @@ func (s *session) showPreview(p *admin.ImportPreview) error {
 			"unchanged": "is here already"}[p.Outcome]
 		t.line("license %s (%s) of %s, organization %s, revision %d %s", l.LicenseID, cmp.Or(l.Title, l.Alias), l.Vendor,
 			l.OrganizationID, l.Revision, outcome)
+		t.optional("PRODUCT", "STATE", "CHARGE WAY")
 		t.row("ITEM", "STATE", "PRODUCT", "CHARGE WAY", "QUOTA", "LAST DAY", "CHANGES")
 		for _, i := range p.Items {
 			t.row(i.Name, i.State, i.Product, i.ChargeWay, i.Quota, admin.LastDay(i.Expiry), previewChanges(&i))

@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/admin"
+	"muster/internal/cli"
 	"muster/internal/testing/proof"
 )
 
@@ -45,6 +46,7 @@ func TestImportAsksBeforeALoss(t *testing.T) {
 			defer s.Close()
 			root := &cobra.Command{Use: "muster", SilenceUsage: true, SilenceErrors: true}
 			AddCommands(root)
+			cli.Finish(root, nil)
 			root.SetIn(strings.NewReader(""))
 			if c.typed != "" {
 				keyboard, terminal := proof.Terminal(t)

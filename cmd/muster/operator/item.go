@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/admin"
+	"muster/internal/cli"
 	"muster/internal/input"
 	"muster/internal/itemwords"
 	"muster/internal/remote"
@@ -37,7 +38,7 @@ func (a *connection) itemCommands() *cobra.Command {
 		}
 		return showAnswer(s, http.MethodGet, path, nil, func(t *table, i *admin.Item) { showTerms(t, i); showUse(t, i) })
 	})
-	return group("item", "Show license items and who holds their seats, and settle disputed usage", list, show, a.seatsCommand(), a.queueCommand(), a.freeUnusedCommand(),
+	return cli.Parent("item", "Show license items and who holds their seats, and settle disputed usage", list, show, a.seatsCommand(), a.queueCommand(), a.freeUnusedCommand(),
 		a.disputeCommand("accept-disputed", "Accept disputed usage: it counts against the quota", true),
 		a.disputeCommand("reject-disputed", "Reject disputed usage: it does not count", false))
 }
@@ -80,6 +81,7 @@ func (a *connection) seatsCommand() *cobra.Command {
 			}
 			t.row("may be freed now", seats.FreeLeft)
 			t.line("")
+			t.optional("LAST CONTACT")
 			t.row("DEVICE", "LABEL", "LAST USE", "LAST CONTACT", "STATE")
 			for _, h := range seats.Longest {
 				t.row(h.Device, h.Label, lastUse(h.LastUse), h.LastSeen, seatState(&admin.Seat{
@@ -102,6 +104,7 @@ func (a *connection) queueCommand() *cobra.Command {
 		return showAnswer(s, http.MethodGet, path+remote.Query(s.cmd.Flags(), "limit"), nil, func(t *table, queue *admin.Queue) {
 			t.row("waiting", queue.Waiting)
 			t.line("")
+			t.optional("GIVES UP", "PROJECT", "DEVICE")
 			t.row("POSITION", "DEVICE", "LABEL", "PROJECT", "SEATS", "SINCE", "GIVES UP")
 			for _, w := range queue.Devices {
 				t.row(w.Position, w.Device, w.Label, w.Project, w.Seats, w.Since, w.Until)
@@ -119,6 +122,9 @@ func (a *connection) freeUnusedCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
+		if err := s.confirm(func() (string, error) { return s.freeQuestion(args[0], days) }); err != nil {
+			return err
+		}
 		return showAnswer(s, http.MethodPost, path, admin.UnusedSeatsToFree{UnusedDays: days}, func(t *table, freed *admin.FreedSeats) {
 			t.row("freed", freed.Freed)
 			if freed.Deferred > 0 {
@@ -128,10 +134,33 @@ func (a *connection) freeUnusedCommand() *cobra.Command {
 		})
 	})
 	cmd.Flags().IntVar(&days, "unused-days", 0, "for how many days at least, such as 60")
-	return cmd
+	return cli.Asks(cmd, "first")
+}
+
+func (s *session) freeQuestion(item string, days int) (string, error) {
+	seats, err := s.seatsOf(item)
+	if err != nil || days < 1 { // the server refuses such days
+		return "", err
+	}
+	most := fmt.Sprintf("up to %d", min(seats.FreeLeft+uint64(seats.Surplus), uint64(seats.Held)))
+	if i := slices.IndexFunc(seats.Unused, func(u admin.UnusedSeats) bool { return u.Days == days }); i >= 0 {
+		most = fmt.Sprint(seats.Unused[i].Freeable)
+	}
+	return fmt.Sprintf("Free %s of the %d held seats of %s? The license allows %d in 30 days, and %d of them are left.",
+		most, seats.Held, item, seats.FreeMax, seats.FreeLeft), nil
+}
+
+// seatsOf has the numbers of an item's seats, without the list of their holders.
+func (s *session) seatsOf(item string) (seats admin.SeatHolders, err error) {
+	path, err := s.itemPath(item, "seats")
+	if err == nil {
+		err = s.call(http.MethodGet, path+"?limit=1", nil, &seats)
+	}
+	return seats, err
 }
 
 func showItems(t *table, items []admin.Item) {
+	t.optional("CHARGE WAY", "PROJECTS", "PRODUCT", "USES", "HELD", "QUOTA")
 	t.row("ITEM", "STATE", "PRODUCT", "CHARGE WAY", "QUOTA", "USES", "HELD", "LAST DAY", "PROJECTS", "NOW")
 	for _, i := range items {
 		t.row(i.Name, i.State, i.Product, i.ChargeWay, i.Quota, i.Usage.Used(), i.Usage.Held, admin.LastDay(i.Expiry), few(i.Projects),
@@ -258,9 +287,12 @@ func showUse(t *table, i *admin.Item) {
 
 // disputeCommand settles what devices reported above an item's ceiling [SCAN-3].
 func (a *connection) disputeCommand(name, short string, accept bool) *cobra.Command {
-	return a.command(name+" ITEM", short, cobra.ExactArgs(1), func(s *session, args []string) error {
+	cmd := a.command(name+" ITEM", short, cobra.ExactArgs(1), func(s *session, args []string) error {
 		path, err := s.itemPath(args[0], "disputed")
 		if err != nil {
+			return err
+		}
+		if err := s.confirm(func() (string, error) { return s.disputeQuestion(path, accept) }); err != nil {
 			return err
 		}
 		return showAnswer(s, http.MethodPost, path, &admin.Decision{Accept: accept}, func(t *table, d *admin.Disputes) {
@@ -269,6 +301,19 @@ func (a *connection) disputeCommand(name, short string, accept bool) *cobra.Comm
 			t.row("rejected", d.Rejected)
 		})
 	})
+	return cli.Asks(cmd, "first")
+}
+
+func (s *session) disputeQuestion(path string, accept bool) (string, error) {
+	var item admin.Item
+	if err := s.call(http.MethodGet, strings.TrimSuffix(path, "/disputed"), nil, &item); err != nil {
+		return "", err
+	}
+	uses := words.Plural(item.Usage.Disputed, "disputed use", "disputed uses") + " of " + item.Name
+	if accept {
+		return "Accept " + uses + "? They draw quota from now on, and this can't be undone.", nil
+	}
+	return "Reject " + uses + "? They never draw quota, and this can't be undone.", nil
 }
 
 // rejectUseCommand rejects what a device reported, after it was counted.

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/admin"
+	"muster/internal/cli"
 	"muster/internal/input"
 	"muster/internal/remote"
 	"muster/license"
@@ -22,6 +23,7 @@ import (
 func (a *connection) licenseCommands() *cobra.Command {
 	list := a.command("list", "List the imported license files", cobra.NoArgs, func(s *session, _ []string) error {
 		return showAnswer(s, http.MethodGet, remote.Path("license-files")+remote.Query(s.cmd.Flags(), "archived"), nil, func(t *table, list *admin.LicenseFileList) {
+			t.optional("IMPORTED", "ALIAS", "ORGANIZATION")
 			t.row("LICENSE", "ALIAS", "ORGANIZATION", "REVISION", "VENDOR", "ITEMS", "IMPORTED", "SUSPENDED")
 			for _, f := range list.LicenseFiles {
 				t.row(f.LicenseID, f.Alias, f.OrganizationID, f.Revision, f.Vendor, len(f.Items), f.Imported, f.Suspended)
@@ -30,6 +32,9 @@ func (a *connection) licenseCommands() *cobra.Command {
 	})
 	var text bool
 	show := a.command("show LICENSE", "Show an imported license file", cobra.ExactArgs(1), func(s *session, args []string) error {
+		if text && s.json {
+			cli.Warn(s.cmd, "--json is ignored, since --text is given")
+		}
 		if text {
 			return s.printed(remote.Path("license-files", args[0], "text"))
 		}
@@ -45,7 +50,7 @@ func (a *connection) licenseCommands() *cobra.Command {
 		return showAnswer(s, http.MethodPatch, remote.Path("license-files", args[0]), &admin.LicenseFileChange{Archived: !undo}, showLicense)
 	})
 	archive.Flags().Bool("undo", false, "take the license out of the archive")
-	return group("license", "Show and archive imported license files", list, show, archive)
+	return cli.Parent("license", "Show and archive imported license files", list, show, archive)
 }
 
 func showLicense(t *table, f *admin.LicenseFile) {
@@ -97,13 +102,28 @@ func (a *connection) vendorKeyCommands() *cobra.Command {
 	})
 	suspend := false
 	remove := a.command("remove KEY", "Stop trusting a vendor key, for example one that leaked", cobra.ExactArgs(1), func(s *session, args []string) error {
+		if err := s.confirm(func() (string, error) { return s.distrustQuestion(args[0]) }); err != nil {
+			return err
+		}
 		if err := s.call(http.MethodDelete, remote.Path("vendor-keys", args[0])+"?suspend="+strconv.FormatBool(suspend), nil, nil); err != nil {
 			return err
 		}
 		return s.show(func(t *table) { t.line("key %s is not trusted any more", args[0]) })
 	})
 	remove.Flags().BoolVar(&suspend, "suspend", false, "also if license files in use are signed with it: they are suspended")
-	return group("vendor-key", "Manage trusted vendor keys", add, list, remove)
+	return cli.Parent("vendor-key", "Manage trusted vendor keys", add, list, cli.Asks(remove, "first"))
+}
+
+func (s *session) distrustQuestion(id string) (string, error) {
+	var list admin.VendorKeyList
+	err := s.call(http.MethodGet, remote.Path("vendor-keys"), nil, &list)
+	for _, key := range list.VendorKeys {
+		if strings.EqualFold(key.ID, id) {
+			id += " of " + key.Vendor
+		}
+	}
+	return "Stop trusting the key " + id + "? License files that it signed are suspended, " +
+		"and devices get no new grants for them.", err
 }
 
 // VendorKeys reads the vendor keys that --vendor-key names [FILE-5]. The error

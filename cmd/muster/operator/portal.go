@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/admin"
+	"muster/internal/cli"
 	"muster/internal/input"
 	"muster/internal/remote"
 )
@@ -30,9 +31,12 @@ It makes a certificate for the name, unless it has one by --admin-cert. The admi
 		})
 	shut := a.command("close", "Close the portal to other computers again",
 		cobra.NoArgs, func(s *session, _ []string) error {
-			return s.remove(path, "the portal is only at its admin address now")
+			const question = "Close the portal to other computers? Their users lose the connection, and an uploaded " +
+				"certificate is removed. To open it again, you need the server's own machine."
+			return s.remove(question, path, "the portal is only at its admin address now")
 		})
-	return group("portal", "Let other computers reach the portal", open, show, shut, a.portalCertificateCommands())
+	return cli.Parent("portal", "Let other computers reach the portal",
+		cli.NamesNew(open), show, cli.Asks(shut, "first"), a.portalCertificateCommands())
 }
 
 func (a *connection) portalCertificateCommands() *cobra.Command {
@@ -55,9 +59,12 @@ func (a *connection) portalCertificateCommands() *cobra.Command {
 		})
 	remove := a.command("remove", "Go back to the server's certificate",
 		cobra.NoArgs, func(s *session, _ []string) error {
-			return s.remove(path, "the portal uses the server's certificate again")
+			const question = "Go back to the server's certificate? Your certificate and its key are removed from the " +
+				"server. Browsers may warn again."
+			return s.remove(question, path, "the portal uses the server's certificate again")
 		})
-	return group("certificate", "Change the certificate that other computers see, without a restart", set, remove)
+	return cli.Parent("certificate", "Change the certificate that other computers see, without a restart",
+		set, cli.Asks(remove, "first"))
 }
 
 func showRemoteAccess(t *table, v *admin.RemoteAccess) {

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"muster/admin"
+	"muster/internal/cli"
 	"muster/internal/input"
 	"muster/internal/remote"
 	"muster/internal/web"
@@ -27,6 +28,7 @@ func (a *connection) projectCommands() *cobra.Command {
 			return err
 		}
 		return s.show(func(t *table) {
+			t.optional("ORGANIZATION", "PASSWORD", "DEFAULT")
 			t.row("PROJECT", "NAME", "ORGANIZATION", "DEFAULT", "DISABLED", "PASSWORD", "ITEMS")
 			for _, p := range list.Projects {
 				t.row(p.ID, p.Name, p.OrganizationID, p.Default, p.Disabled, p.PasswordSet, len(p.Items))
@@ -35,6 +37,10 @@ func (a *connection) projectCommands() *cobra.Command {
 	})
 	list.Flags().Bool("archived", false, "the projects in the archive")
 	remove := a.command("delete PROJECT", "Delete a project that no device has used", cobra.ExactArgs(1), func(s *session, args []string) error {
+		question := func(p *admin.Project) string { return fmt.Sprintf("Delete the project %s (%s)?", p.Name, p.ID) }
+		if err := s.confirmProject(args[0], question); err != nil {
+			return err
+		}
 		if err := s.call(http.MethodDelete, remote.Path("projects", args[0]), nil, nil); err != nil {
 			return err
 		}
@@ -43,7 +49,8 @@ func (a *connection) projectCommands() *cobra.Command {
 	show := a.command("show PROJECT", "Show a project", cobra.ExactArgs(1), func(s *session, args []string) error {
 		return showAnswer(s, http.MethodGet, remote.Path("projects", args[0]), nil, showProject)
 	})
-	return group("project", "Manage projects", list, show, a.createProjectCommand(), a.editProjectCommand(), remove)
+	return cli.Parent("project", "Manage projects",
+		list, show, a.createProjectCommand(), a.editProjectCommand(), cli.Asks(remove, "first"))
 }
 
 func showProject(t *table, p *admin.Project) {
@@ -169,10 +176,13 @@ func (a *connection) editProjectCommand() *cobra.Command {
 		if in == (admin.ProjectChange{}) {
 			return remote.Usage("nothing to change: give at least one flag, see \"muster project edit --help\"")
 		}
+		if err := s.confirmProject(args[0], func(p *admin.Project) string { return changeQuestion(p, &in) }); err != nil {
+			return err
+		}
 		return s.editProject(args[0], &in)
 	})
 	f.bind(cmd)
-	return cmd
+	return cli.Asks(cmd, "before it changes a password, ends its grace or deletes labels")
 }
 
 func (s *session) editProject(id string, in *admin.ProjectChange) error {

@@ -2,30 +2,27 @@ package operator
 
 import (
 	"fmt"
-	"slices"
+	"net/http"
 	"strings"
 
+	"github.com/spf13/cobra"
+
 	"muster/admin"
+	"muster/internal/cli"
 	"muster/internal/input"
+	"muster/internal/remote"
+	"muster/internal/terminal"
+	"muster/internal/words"
 )
 
-// canAsk says whether a person can answer questions.
+// canAsk says whether the input is a terminal. A question whose only alternative is a refusal is asked there, also
+// in a script.
 func (s *session) canAsk() bool { return input.IsTerminal(s.in) }
 
-// ask reads a line that a person types.
-func (s *session) ask(prompt string) (string, error) {
-	fmt.Fprint(s.notice, prompt)
-	line, err := input.SecretLine(input.Interruptible(s.in))
-	return strings.TrimSpace(line), err
-}
-
-// agree asks a question, and returns an error unless the answer is yes.
-func (s *session) agree(question, otherwise string) error {
-	answer, err := s.ask(question + " [y/N] ")
-	if err == nil && !slices.Contains([]string{"y", "yes"}, strings.ToLower(answer)) {
-		err = fmt.Errorf("%s, since the answer was not yes", otherwise)
-	}
-	return err
+// asksUnlessScript is [cli.WillAsk] that also asks where the system can't tell a script from a person. It is for
+// commands that every release has stopped at a terminal.
+func asksUnlessScript(cmd *cobra.Command) bool {
+	return !cli.Yes(cmd) && terminal.CallerOf(cmd.InOrStdin()) != terminal.Script
 }
 
 // agreeToTrust asks whether a vendor's key is to be trusted [LINK-0]. A script learns which flag it needs.
@@ -38,5 +35,52 @@ func (s *session) agreeToTrust(key *admin.NewKey, otherwise string) error {
 		return fmt.Errorf("%s: its key is not trusted here. %s If that is your vendor's fingerprint, add --trust %s",
 			otherwise, signed, key.Fingerprint)
 	}
-	return s.agree(signed+"\nTrust this vendor and continue?", otherwise)
+	return cli.Agree(s.cmd, signed+"\nTrust this vendor and continue?", otherwise)
+}
+
+// confirm is [cli.Confirm] for a question that takes requests, which a script is spared. An empty one is not asked.
+func (s *session) confirm(question func() (string, error)) error {
+	if !cli.WillAsk(s.cmd) {
+		return nil
+	}
+	text, err := question()
+	if err != nil || text == "" {
+		return err
+	}
+	return cli.Confirm(s.cmd, text)
+}
+
+// confirmProject asks about a project by its name, since the command line may have its id.
+func (s *session) confirmProject(id string, question func(p *admin.Project) string) error {
+	return s.confirm(func() (string, error) {
+		var p admin.Project
+		err := s.call(http.MethodGet, remote.Path("projects", id), nil, &p)
+		return question(&p), err
+	})
+}
+
+// changeQuestion lists what "muster audit undo" can't take back of a change. It is "" if there is nothing.
+func changeQuestion(p *admin.Project, in *admin.ProjectChange) string {
+	var effects []string
+	grace := in.PasswordGraceSeconds
+	switch {
+	case in.Password != nil && *in.Password == "" && p.PasswordSet:
+		effects = append(effects, "The session password is removed, so anybody who knows the project can use it.")
+		fallthrough
+	case in.Password != nil && *in.Password != "":
+		keys := "Applications with the present key are refused at once, since there is no --password-grace."
+		if grace != nil && *grace > 0 {
+			keys = "Applications need the new key within " + words.Length(*grace) + "."
+		}
+		effects = append(effects, "The license key changes. "+keys)
+	case in.Password == nil && grace != nil && *grace == 0 && !p.OldPasswordUntil.IsZero():
+		effects = append(effects, "Applications with an earlier license key are refused from now on.")
+	}
+	if in.DeviceLabels != nil && !*in.DeviceLabels && p.DeviceLabels {
+		effects = append(effects, "The labels that its applications sent are deleted.")
+	}
+	if effects == nil {
+		return ""
+	}
+	return fmt.Sprintf("Change the project %s (%s)? %s", p.Name, p.ID, strings.Join(effects, " "))
 }

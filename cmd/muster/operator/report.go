@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/admin"
+	"muster/internal/cli"
 	"muster/internal/itemwords"
 	"muster/internal/remote"
 	"muster/internal/words"
@@ -20,7 +21,7 @@ func (a *connection) reportCommand() *cobra.Command {
 	const short = "Report the usage of a month, quarter or year, with recommendations"
 	cmd := a.command("report", short, cobra.NoArgs, func(s *session, _ []string) error {
 		path := remote.Path("report") + remote.Query(s.cmd.Flags(), "period", "format")
-		if format, _ := s.cmd.Flags().GetString("format"); format != "" {
+		if formatOf(s.cmd) != "" {
 			if byProject {
 				path = withParameter(path, "rows=projects")
 			}
@@ -35,7 +36,7 @@ func (a *connection) reportCommand() *cobra.Command {
 	f.String("period", "", "2026-11, 2026-Q4, 2026, or term: since the start of each license (default: the last whole month)")
 	f.String("format", "", formats)
 	f.BoolVar(&byProject, "by-project", false, "add the use of each project; a file has one row per item and project")
-	cmd.AddCommand(a.companyCommand())
+	cmd.AddCommand(cli.NamesNew(a.companyCommand()))
 	return cmd
 }
 
@@ -65,6 +66,7 @@ func showReport(t *table, r *admin.Report) {
 		t.row("company", r.Company)
 	}
 	t.line("")
+	t.optional("CHARGE WAY", "BEFORE", "LAST DAY")
 	t.row("ITEM", "CHARGE WAY", "QUOTA", "USED", "BEFORE", "REFUSED", "LAST DAY", "ADVICE")
 	for _, i := range r.Items {
 		before := any("-")

@@ -10,18 +10,18 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"muster/engine"
 	"muster/internal/backups"
+	"muster/internal/cli"
 	"muster/internal/inplace"
 	"muster/internal/input"
 	"muster/internal/owner"
 	"muster/internal/remote"
-	"muster/internal/words"
+	"muster/internal/terminal"
 	"muster/server"
 	"muster/storage"
 )
@@ -53,7 +53,7 @@ func restoreCommand() *cobra.Command {
 }
 
 func restore(cmd *cobra.Command, file, identity, data string, replace bool, opt storage.Options) error {
-	in, out := cmd.InOrStdin(), cmd.OutOrStdout()
+	in, size := cmd.InOrStdin(), int64(0)
 	if file == "-" {
 		file = "the backup"
 	} else {
@@ -62,33 +62,73 @@ func restore(cmd *cobra.Command, file, identity, data string, replace bool, opt 
 			return err
 		}
 		defer f.Close()
+		if info, err := f.Stat(); err == nil {
+			size = info.Size()
+		}
 		in = f
 	}
 	plain, err := decrypted(cmd, in, identity)
 	if err != nil {
 		return fmt.Errorf("nothing was restored: %s: %w", file, err)
 	}
-	before, err := storage.Restore(plain, data, replace, opt, func(unpacked string) error { return verify(out, unpacked, opt) })
+	backup := &unpacking{from: plain, size: size, progress: terminal.StartProgress(cmd.ErrOrStderr(), "unpacking")}
+	defer backup.progress.Stop()
+	result := restored{Data: data}
+	result.Replaced, err = storage.Restore(backup, data, replace, opt, func(unpacked string) (err error) {
+		backup.progress.Stop()
+		result.Check, err = verify(cmd, unpacked, opt)
+		return err
+	})
 	if errors.Is(err, storage.ErrLocked) || errors.Is(err, inplace.ErrUnfinished) {
 		return err
 	}
 	if err != nil {
 		return fmt.Errorf("nothing was restored: %s: %w", file, owner.Explain(data, err))
 	}
-	if before != "" {
-		showReplaced(out, data, before)
+	return result.finish(cmd, file)
+}
+
+// unpacking shows how much of a backup has been read.
+type unpacking struct {
+	from       io.Reader
+	progress   *terminal.Progress
+	read, size int64 // size is 0 for a pipe
+}
+
+func (u *unpacking) Read(b []byte) (int, error) {
+	n, err := u.from.Read(b)
+	u.read += int64(n)
+	step := "unpacked " + sizeOf(u.read)
+	if u.size > 0 {
+		step += " of " + sizeOf(u.size)
 	}
-	start, err := program.Service().Adopt(data)
+	u.progress.Step(step)
+	return n, err
+}
+
+// restored is what a restore prints with --json.
+type restored struct {
+	Data     string    `json:"data"`
+	Replaced string    `json:"replaced,omitempty"` // where the former content is
+	Cluster  bool      `json:"cluster"`
+	Check    *findings `json:"check"`
+}
+
+// finish hands the directory to the service, and says how to go on.
+func (r restored) finish(cmd *cobra.Command, file string) error {
+	if r.Replaced != "" && !cli.WantsJSON(cmd) {
+		showReplaced(terminal.Wrapping(cmd.OutOrStdout()), r.Data, r.Replaced)
+	}
+	start, err := program.Service().Adopt(r.Data)
 	if err != nil {
 		return err
 	}
-	if storage.IsReplicated(data) {
-		fmt.Fprintf(out, "%s is restored in %s. It is a cluster's backup: if that cluster is gone, "+
-			"run \"muster cluster recover --data %[2]s\". Then %s\n", file, data, start)
-		return nil
+	r.Cluster = storage.IsReplicated(r.Data)
+	if r.Cluster {
+		return cli.Print(cmd, r, "%s is restored in %s. It is a cluster's backup: if that cluster is gone, "+
+			"run \"muster cluster recover --data %[2]s\". Then %s", file, r.Data, start)
 	}
-	fmt.Fprintf(out, "%s is restored in %s; %s\n", file, data, start)
-	return nil
+	return cli.Print(cmd, r, "%s is restored in %s; %s", file, r.Data, start)
 }
 
 // showReplaced says what the former data directory still holds.
@@ -142,8 +182,8 @@ func recoverCommand() *cobra.Command {
 			if err := errors.Join(dir.AcceptLoss(time.Now()), dir.Close()); err != nil {
 				return err
 			}
-			fmt.Fprintf(cmd.OutOrStdout(), "the next start of %s begins at zero, under the same UUID; its identity and its audit keep that\n", path)
-			return nil
+			return cli.Print(cmd, cli.Fields{"data": path},
+				"the next start of %s begins at zero, under the same UUID; its identity and its audit keep that", path)
 		},
 	}
 	cmd.Flags().StringVar(&data, "data", server.DataDefault, existingDataUsage)
@@ -165,76 +205,4 @@ func (o *offline) options() (storage.Options, error) {
 		return storage.Options{}, remote.UsageError{Err: err}
 	}
 	return storage.Options{Core: engine.Config{Trusted: ring}, Log: slog.New(slog.DiscardHandler)}, nil
-}
-
-func verifyCommand() *cobra.Command {
-	var o offline
-	cmd := &cobra.Command{
-		Use: "verify DIR", Short: "Check a data directory without changing it",
-		Args: cobra.ExactArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			opt, err := o.options()
-			if err != nil {
-				return err
-			}
-			if info, err := os.Stat(args[0]); err == nil && !info.IsDir() {
-				return fmt.Errorf(`%s is a file, not a data directory; to check a backup, run "muster restore FILE --data NEW-DIRECTORY"`, args[0])
-			}
-			return verify(cmd.OutOrStdout(), args[0], opt)
-		},
-	}
-	o.flags(cmd)
-	return cmd
-}
-
-// verify prints what is found in a data directory; the error says what is damaged.
-func verify(w io.Writer, path string, opt storage.Options) error {
-	found, err := storage.Verify(path, opt)
-	if errors.Is(err, storage.ErrLocked) {
-		return fmt.Errorf("%w; or take a backup, and restore it into a new directory: that checks it too", err)
-	}
-	if errors.Is(err, storage.ErrUnchecked) || errors.Is(err, fs.ErrNotExist) && found.Journal.Segments == 0 && found.Pages == 0 {
-		return err
-	}
-	t := &table{tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)}
-	if found.Checkpoint > 0 {
-		t.row("checkpoint", fmt.Sprintf("at entry %d: %d pages, %d catalog objects", found.Checkpoint, found.Pages, found.Objects))
-	}
-	j := found.Journal
-	t.row("journal", fmt.Sprintf("%s, entries %d to %d", words.Plural(j.Segments, "segment", "segments"), j.FirstIndex, j.LastIndex))
-	switch {
-	case j.Torn.Bytes > 0:
-		t.row("end", fmt.Sprintf("an entry that was never acknowledged, %s at %d, as after a kill: a start drops it", j.Torn.File, j.Torn.Offset))
-	case j.Sealed:
-		t.row("end", "sealed by a clean stop")
-	case err == nil:
-		t.row("end", "not sealed: the server did not stop by itself")
-	}
-	if found.Core != nil {
-		addsUp(t, found.Core)
-	}
-	if flushed := t.w.Flush(); flushed != nil {
-		return flushed
-	}
-	if err != nil {
-		return fmt.Errorf("damaged: %w", err)
-	}
-	fmt.Fprintln(w, "all of it is intact")
-	if found.Core != nil && found.Core.Catalog().Unverified() > 0 {
-		fmt.Fprintln(w, "its licenses are served only when their vendor's key is trusted: start the server with the same --vendor-key as before")
-	}
-	return nil
-}
-
-func addsUp(t *table, core *engine.Core) {
-	t.row("device streams", core.Streams())
-	t.line("")
-	t.row("ITEM", "HELD", "USES", "AUTHORIZATIONS", "REPORTS")
-	for _, item := range core.Catalog().Items {
-		if item != nil {
-			u := item.Usage
-			t.row(item.Name(), u.Held.Load(), u.Uses.Load(), u.Authorizations.Load(), u.Reports.Load())
-		}
-	}
-	t.line("")
 }

@@ -5,13 +5,13 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
 	sdk "muster/client"
 	"muster/internal/itemwords"
 	"muster/internal/remote"
+	"muster/internal/terminal"
 	"muster/internal/words"
 	"muster/license"
 )
@@ -52,7 +52,7 @@ func writeSeats(out io.Writer, list *sdk.SeatList) error {
 		_, err := fmt.Fprintln(out, "no license serves now")
 		return err
 	}
-	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	w := terminal.NewTable(out)
 	for _, it := range list.Items {
 		fmt.Fprintf(w, "%s (%s): %s\n", cmp.Or(it.Description, it.Product), it.Name, seatWords(&it))
 		for _, h := range it.Holders {

@@ -10,6 +10,7 @@ import (
 
 	"muster/admin"
 	"muster/internal/certificate"
+	"muster/internal/cli"
 	"muster/internal/itemwords"
 	"muster/internal/owner"
 	"muster/internal/problems"
@@ -62,7 +63,7 @@ func (a *connection) clockCommands() *cobra.Command {
 		}
 		return s.show(func(t *table) { t.row("zone", set.Zone) })
 	})
-	return group("clock", "Manage the server's clock and the time zone of statistics", accept, zone)
+	return cli.Parent("clock", "Manage the server's clock and the time zone of statistics", accept, zone)
 }
 
 func showServer(t *table, v *admin.Server) {
@@ -99,7 +100,7 @@ func (a *connection) ticketCommands() *cobra.Command {
 		return showAnswer(s, http.MethodPost, remote.Path("server", "ticket-keys"), &in, func(t *table, k *admin.TicketKey) { t.row("ticket key", k.Epoch) })
 	})
 	rotate.Flags().BoolVar(&in.EndSessions, "end-sessions", false, "delete the older keys; every device then makes a new handshake")
-	return group("ticket", "Manage the keys of device sessions", rotate)
+	return cli.Parent("ticket", "Manage the keys of device sessions", rotate)
 }
 
 func (a *connection) addressCommands() *cobra.Command {
@@ -121,7 +122,7 @@ func (a *connection) addressCommands() *cobra.Command {
 	back := a.command("clear", "Restore the default address", cobra.NoArgs, func(s *session, _ []string) error {
 		return put(s, []string{})
 	})
-	return group("address", "Manage the device addresses in license keys", list, set, back)
+	return cli.Parent("address", "Manage the device addresses in license keys", list, set, back)
 }
 
 func (s *session) showAddresses(v *admin.Addresses) error {
@@ -147,18 +148,21 @@ seconds. Clients that trust a copy of admin.crt need a copy of the new one; "mus
 keeps working.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			path := existingDataDir(cmd, data)
+			path := program.Dir(remote.Flags{Data: data, DataGiven: cmd.Flags().Changed("data")})
+			if !program.Runs(path) {
+				path = existingDataDir(cmd, data)
+			}
 			cert := filepath.Join(path, admin.CertFile)
 			fingerprint, err := certificate.Renew(cert, filepath.Join(path, server.CertKeyFile), time.Now())
 			if err != nil {
 				return fmt.Errorf("certificate: %w", owner.Explain(path, err))
 			}
-			fmt.Fprintf(cmd.OutOrStdout(), "%s is renewed; give a copy to clients that trust it\nfingerprint: %s\n", cert, fingerprint)
-			return nil
+			return cli.Print(cmd, cli.Fields{"file": cert, "fingerprint": fingerprint},
+				"%s is renewed; give a copy to clients that trust it\nfingerprint: %s", cert, fingerprint)
 		},
 	}
 	renew.Flags().StringVar(&data, "data", server.DataDefault, existingDataUsage)
-	cmd := group("certificate", "Manage the certificate that the server made for its admin address", renew)
+	cmd := cli.Parent("certificate", "Manage the certificate that the server made for its admin address", renew)
 	cmd.Long = cmd.Short + `.
 To use your own certificate for the portal on other PCs, see "muster portal certificate".`
 	return cmd

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/admin"
+	"muster/internal/cli"
 	"muster/internal/input"
 	"muster/internal/remote"
 	"muster/internal/web"
@@ -17,12 +18,16 @@ func (a *connection) signOnCommands() *cobra.Command {
 		return s.signOn(http.MethodGet, nil)
 	})
 	remove := a.command("remove", "End the single sign-on; accounts with a password stay", cobra.NoArgs, func(s *session, _ []string) error {
+		const question = "End the single sign-on? People log in with accounts of this server again."
+		if err := cli.Confirm(s.cmd, question); err != nil {
+			return err
+		}
 		if err := s.call(http.MethodDelete, remote.Path("sign-on"), nil, nil); err != nil {
 			return err
 		}
 		return s.show(func(t *table) { t.line("people log in with their accounts here again") })
 	})
-	return group("sign-on", "Let people log in to the portal by OpenID Connect", a.setSignOnCommand(), show, remove)
+	return cli.Parent("sign-on", "Let people log in to the portal by OpenID Connect", a.setSignOnCommand(), show, cli.Asks(remove, "first"))
 }
 
 func (a *connection) setSignOnCommand() *cobra.Command {

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/admin"
+	"muster/internal/cli"
 	"muster/internal/remote"
 )
 
@@ -20,8 +21,14 @@ const formats = "csv for programs, spreadsheet for Excel and LibreOffice"
 
 // wantsFile reports whether the answer is to be printed as it comes.
 func (s *session) wantsFile() bool {
-	format, _ := s.cmd.Flags().GetString("format")
+	format := formatOf(s.cmd)
 	return format != "" && format != "json"
+}
+
+// formatOf is the flag --format, or "" if the command has none.
+func formatOf(cmd *cobra.Command) string {
+	format, _ := cmd.Flags().GetString("format")
+	return format
 }
 
 // statisticsCommand prints a measure over time [STAT-1], as CSV if wanted [STAT-2].
@@ -177,6 +184,7 @@ func (s *session) records(path string) error {
 	return showAnswer(s, http.MethodGet, path, nil, func(t *table, list *admin.RecordList) {
 		s.noteLostRecords(list.KnownFrom)
 		s.noteMore(list.More)
+		t.optional("MODULE", "PROJECT", "WHAT", "ITEM", "COUNT")
 		t.row("TIME", "WHAT", "PROJECT", "DEVICE", "ITEM", "COUNT", "MODULE", "CODE")
 		for _, r := range list.Records {
 			code := ""
@@ -217,7 +225,7 @@ func (a *connection) statementCommands() *cobra.Command {
 		return err
 	})
 	preview.Flags().AddFlag(export.Flag("vendor"))
-	return group("statement", "Make usage statements for the vendor", export, preview, list)
+	return cli.Parent("statement", "Make usage statements for the vendor", cli.NamesNew(export), preview, list)
 }
 
 // exportStatement writes a statement to a new file. The file is opened first: each statement
@@ -236,6 +244,5 @@ func (s *session) exportStatement(path string) error {
 	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
 		return errors.Join(err, os.Remove(path))
 	}
-	fmt.Fprintf(s.out, "%s: send it to the vendor. It names no device and no person.\n", path)
-	return nil
+	return cli.Print(s.cmd, cli.Fields{"file": path}, "%s: send it to the vendor. It names no device and no person.", path)
 }

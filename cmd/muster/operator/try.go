@@ -2,6 +2,7 @@ package operator
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -17,6 +18,7 @@ import (
 
 	"muster/admin"
 	sdk "muster/client"
+	"muster/internal/cli"
 	"muster/internal/input"
 	"muster/internal/pasted"
 	"muster/internal/remote"
@@ -30,6 +32,7 @@ type trial struct {
 	vendorKeys []string // files
 	uses       uint32
 	release    bool
+	session    *session // nil away from the server
 }
 
 // tryDeviceCommand plays a device. Given the key, the product and the vendor's key, it runs on any machine, as an
@@ -41,7 +44,8 @@ func (a *connection) tryDeviceCommand() *cobra.Command {
 		Short: "Check a device in with a project's license key, and report use, as an application does",
 		Long: `Play a device: check in with the license key of a project, verify the grant, and report use.
 
-It is a new device each time, and holds a seat like any other. With --release it gives the seat back.
+It is a new device each time, and holds a seat like any other: under some licenses for a year. With --release it
+gives the seat back, and fails if the license does not allow that. For a check that spends nothing, use "muster check".
 Away from the server, give the license key or its file, --product and --vendor-key.`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
@@ -53,13 +57,16 @@ Away from the server, give the license key or its file, --product and --vendor-k
 				return remote.UsageError{Err: err}
 			}
 			if t.key == "" || t.use.Product == "" || len(t.vendorKeys) == 0 {
-				s, err := a.session(cmd)
+				t.session, err = a.session(cmd)
 				if err != nil {
 					return fmt.Errorf("%w; without a server, give a license key, --product and --vendor-key", err)
 				}
-				if err := s.complete(t, args[0], ring); err != nil {
+				if err := t.session.complete(t, args[0], ring); err != nil {
 					return err
 				}
+			}
+			if err := t.announce(cmd); err != nil {
+				return err
 			}
 			return t.run(cmd, ring)
 		},
@@ -74,7 +81,7 @@ Away from the server, give the license key or its file, --product and --vendor-k
 	input.Names(f, "vendor-key")
 	f.Uint32Var(&t.uses, "uses", 1, "uses to report; 0 for none")
 	f.BoolVar(&t.release, "release", false, "give the seat back at the end")
-	return cmd
+	return cli.Asks(cmd, "before it takes a seat for a day or longer")
 }
 
 // licenseKeyIn is the text of the file that an argument names, or else the argument if it is meant as a license key or a
@@ -164,29 +171,45 @@ func (s *session) licensedUse(use *sdk.Use, project string) error {
 }
 
 // run is the life of the device.
-func (t *trial) run(cmd *cobra.Command, ring *license.KeyRing) error {
+func (t *trial) run(cmd *cobra.Command, ring *license.KeyRing) (err error) {
 	device, err := sdk.New(sdk.Options{LicenseKey: t.key, Vendor: ring, Label: "muster device try"})
 	if err != nil {
 		return err
 	}
+	defer func() { err = errors.Join(err, device.Close()) }()
 	grant, err := device.CheckIn(cmd.Context(), t.use)
 	if err != nil {
-		return errors.Join(err, device.Close())
+		return err
 	}
-	out := cmd.OutOrStdout()
-	fmt.Fprintf(out, "device     %s\nlicensed   by %s/%s until %s\n", license.UUID(grant.Client), grant.LicenseID, grant.ItemID, time.Unix(grant.ActiveUntil, 0).UTC().Format("2006-01-02 15:04 UTC"))
+	uuid, item := license.UUID(grant.Client), grant.LicenseID+"/"+grant.ItemID
+	until := time.Unix(grant.ActiveUntil, 0).UTC()
+	text := fmt.Sprintf("device     %s\nlicensed   by %s until %s", uuid, item, cellText(until))
 	if t.uses > 0 {
-		module := ""
-		if len(t.use.Modules) > 0 {
-			module = t.use.Modules[0]
+		if err := device.Report(cmd.Context(), sdk.Count{Module: t.module(), Count: t.uses}); err != nil {
+			return fmt.Errorf("device %s is licensed by %s, but its report failed: %w", uuid, item, err)
 		}
-		if err := device.Report(cmd.Context(), sdk.Count{Module: module, Count: t.uses}); err != nil {
-			return errors.Join(err, device.Close())
-		}
-		fmt.Fprintf(out, "reported   %d\n", t.uses)
+		text += fmt.Sprintf("\nreported   %d", t.uses)
 	}
 	if t.release {
-		err = device.Release(cmd.Context())
+		err = giveBack(cmd.Context(), device)
 	}
-	return errors.Join(err, device.Close())
+	result := cli.Fields{"device": uuid, "item": item, "until": until, "reported": t.uses, "released": t.release && err == nil}
+	return errors.Join(err, cli.Print(cmd, result, "%s", text))
+}
+
+func (t *trial) module() string {
+	if len(t.use.Modules) == 0 {
+		return ""
+	}
+	return t.use.Modules[0]
+}
+
+func giveBack(ctx context.Context, device *sdk.Client) error {
+	if err := device.Release(ctx); err != nil {
+		return err
+	}
+	if kept := device.SeatKept(); kept != nil {
+		return kept
+	}
+	return nil
 }

@@ -13,6 +13,7 @@ import (
 	"muster/client"
 	"muster/docs"
 	"muster/internal/manual"
+	"muster/internal/terminal"
 	"muster/protocol"
 )
 
@@ -50,11 +51,12 @@ func (h help) command(c *cobra.Command, name string) error {
 	if err := c.Help(); err != nil {
 		return err
 	}
+	out := terminal.Wrapping(h.out)
 	if c == h.root {
-		fmt.Fprint(h.out, "\nTopics for \"muster help TOPIC\"; errors, settings and alarms are topics too:\n\n")
-		h.manual.Topics(h.out)
+		fmt.Fprint(out, "\nTopics for \"muster help TOPIC\"; errors, settings and alarms are topics too:\n\n")
+		h.manual.Topics(out)
 	} else if page := cmp.Or(h.manual.Page("guides/"+name), h.manual.Page(name)); page != nil {
-		fmt.Fprintf(h.out, "\nThe manual has the page %q: muster help %s\n", page.Title, page.Path)
+		fmt.Fprintf(out, "\nThe manual has the page %q: muster help %s\n", page.Title, page.Path)
 	}
 	return nil
 }
@@ -71,7 +73,12 @@ func (h help) topic(topic string) error {
 	if answer == "" {
 		return fmt.Errorf("the manual says nothing about %q; \"muster help\" lists its topics", topic)
 	}
-	fmt.Fprintln(h.out, answer)
+	for line := range strings.Lines(answer + "\n") {
+		if !strings.HasPrefix(line, "    ") { // code must stay as it is, to be copied
+			line = terminal.Wrap(line, terminal.Width(h.out))
+		}
+		fmt.Fprint(h.out, line)
+	}
 	return nil
 }
 

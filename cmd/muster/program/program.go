@@ -7,11 +7,12 @@
 package program
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"runtime"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -20,6 +21,7 @@ import (
 	"muster/cmd/muster/operator"
 	"muster/cmd/muster/rehearse"
 	"muster/internal/build"
+	"muster/internal/cli"
 	"muster/internal/examples"
 	"muster/internal/input"
 	"muster/internal/remote"
@@ -45,8 +47,11 @@ func versionCommand() *cobra.Command {
 	return &cobra.Command{
 		Use: "version", Short: "Print version, commit and platform", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			_, err := io.WriteString(cmd.OutOrStdout(), build.Text("muster"))
-			return err
+			facts := cli.Fields{
+				"version": build.Version(), "commit": build.Commit(), "go": runtime.Version(),
+				"platform": runtime.GOOS + "/" + runtime.GOARCH,
+			}
+			return cli.Print(cmd, facts, "%s", strings.TrimSpace(build.Text("muster")))
 		},
 	}
 }
@@ -102,24 +107,20 @@ func Root() *cobra.Command {
 		Version:       build.Version(),
 		SilenceUsage:  true,
 		SilenceErrors: true,
-		Args:          cobra.ArbitraryArgs,
-		RunE:          operator.Group,
+		RunE:          func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	root.SetHelpCommand(helpCommand())
-	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
-		return remote.Usage("%w%s", err, cmp.Or(remote.SimilarFlag(cmd, err), "; see --help"))
-	})
 	root.SetVersionTemplate(build.Text("muster"))
 	root.AddCommand(serveCommand(), demo.Command(), rehearse.Command(), versionCommand())
 	root.AddCommand(job.RunCommand(), job.UseCommand())
 	root.AddCommand(serviceCommands()...)
 	operator.AddCommands(root)
 	examples.AddTo(root)
-	remote.GroupCommands(root, helpGroups)
+	cli.Finish(root, helpGroups)
 	return root
 }
 
-var helpGroups = []remote.Group{
+var helpGroups = []cli.Group{
 	{Title: "First steps", Commands: []string{"demo", "rehearse", "serve", "status", "import", "key"}},
 	{Title: "Licenses and projects", Commands: []string{"activate", "activation", "license", "item", "project", "vendor-key"}},
 	{Title: "Jobs and scripts, with only a license key", Commands: []string{"run", "use", "seats"}},

@@ -85,13 +85,14 @@ func TestCommandsAreAllowedByName(t *testing.T) { // [PRJ-5]
 func TestCommandsKeepTheirSeatAndGrant(t *testing.T) { // [APP-2] [APP-3]
 	t.Parallel()
 	h, s, key := hostWithItem(t, "device-yearly", "1")
+	h.ends(0, "keeps its seat of 3001/cad after the job, for 365 days", "muster use") // [ACT-7]
 	h.ends(0, "", "muster use")
 	var err error
 	if key.ProjectID, err = s.AddProject("Team", "cad"); err != nil {
 		t.Fatal(err)
 	}
 	h.key = key.String()
-	h.ends(0, "", "muster use && muster run true")
+	h.ends(0, "keeps its seat", "muster use && muster run true")
 
 	for i := range key.Addresses {
 		key.Addresses[i].HostPort = "127.0.0.1:1"
@@ -114,7 +115,7 @@ func TestCommandsAfterRoot(t *testing.T) { // [APP-6]
 	h, _, _ := hostWithItem(t, "device-yearly", "1")
 	const asUser = "setpriv --reuid=22001 --regid=22001 --clear-groups ./copy "
 	h.ends(0, "", "cp $(command -v muster) copy && chown -R 22001:22001 . && chmod o+x "+filepath.Dir(h.state))
-	h.ends(0, "", "muster use && muster run true && find . ! -uid 22001")
+	h.ends(0, "", "muster use 2>/dev/null && muster run true && find . ! -uid 22001")
 	h.ends(0, "", asUser+"use && "+asUser+"run true")
 
 	h.ends(0, "sudo chown -R", "chown 0 muster/Cad-*/1/state && "+asUser+"use") // as release 1.1.0 left it

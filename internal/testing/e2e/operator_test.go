@@ -14,6 +14,7 @@ import (
 	"muster/admin"
 	"muster/cmd/muster/operator"
 	"muster/cmd/muster/program"
+	shared "muster/internal/cli"
 	"muster/internal/testing/testclock"
 	"muster/license"
 )
@@ -28,8 +29,8 @@ type apiRun struct {
 func runAPI(t *testing.T, stdin string, args ...string) apiRun {
 	t.Helper()
 	root := &cobra.Command{Use: "muster", SilenceUsage: true, SilenceErrors: true}
-	root.SetFlagErrorFunc(program.Root().FlagErrorFunc())
 	operator.AddCommands(root)
+	shared.Finish(root, nil)
 	var stdout, stderr bytes.Buffer
 	root.SetArgs(args)
 	root.SetIn(strings.NewReader(stdin))
@@ -197,7 +198,7 @@ func TestAPIProjects(t *testing.T) { // [PRJ-1] [PRJ-3] [PRJ-6]
 	c.fails(program.ExitUsage, "--name", words("project create")...)
 	c.fails(program.ExitFailed, "no item", words("project edit 2001-docks --items 1001/none")...)
 	c.fails(program.ExitFailed, "was made, but", words("project create --name n --items 1001/none")...)
-	c.fails(program.ExitUsage, "no command", words("project remove 2001-docks")...)
+	c.fails(program.ExitUsage, "no command", words("project discard 2001-docks")...)
 	c.fails(program.ExitUsage, "--nmae", words("project edit 2001-docks --nmae n")...)
 }
 

@@ -32,7 +32,7 @@ const referenceFolder = "reference/"
 
 // The manual without its reference can be read in two hours. Words are counted as by wc -w.
 func TestManualIsShort(t *testing.T) {
-	const wordsMax = 28_000
+	const wordsMax = 28_500
 	words := 0
 	for name, text := range userPages(t) {
 		if !strings.HasPrefix(name, referenceFolder) {

@@ -1,0 +1,187 @@
+package command
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"net/http"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"muster/activation/api"
+	"muster/internal/accounts"
+	"muster/internal/cli"
+	"muster/internal/remote"
+	"muster/internal/terminal"
+	"muster/internal/words"
+)
+
+// request is what a verb is about to send.
+type request struct {
+	verb   *verb
+	cmd    *cobra.Command
+	client *remote.Client
+	args   []string
+	object map[string]any
+}
+
+// question returns what a person is asked before a request [ACT-6], or "" if it does no harm. It may print a preview.
+type question func(r *request) (string, error)
+
+// confirm asks the verb's question at a prompt. A script makes none of the question's requests.
+func (r *request) confirm() error {
+	if r.verb.asks == nil || r.object["preview"] == true || !cli.WillAsk(r.cmd) {
+		return nil
+	}
+	text, err := r.verb.asks(r)
+	if err != nil || text == "" {
+		return err
+	}
+	return cli.Confirm(r.cmd, text)
+}
+
+func (r *request) get(out any, path ...string) error {
+	return r.client.Call(r.cmd.Context(), http.MethodGet, remote.Path(path...), nil, out)
+}
+
+// preview makes the request without its effect.
+func (r *request) preview(out any) error {
+	object := maps.Clone(r.object)
+	object["preview"] = true
+	return r.client.Call(r.cmd.Context(), r.verb.method, r.verb.pathFor(r.cmd, r.args), object, out)
+}
+
+// about is a question with the first argument in place of %s.
+func about(format string) question {
+	return func(r *request) (string, error) { return fmt.Sprintf(format, r.args[0]), nil }
+}
+
+// aboutCustomer is [about] for a customer, whom the command line names only by number.
+func aboutCustomer(format string) question {
+	return func(r *request) (string, error) {
+		var c api.Customer
+		err := r.get(&c, "customers", r.args[0])
+		return fmt.Sprintf(format, fmt.Sprintf("%s (%s)", c.Name, c.Organization)), err
+	}
+}
+
+// aboutLicense is a question about the license in the first argument.
+func aboutLicense(ask func(r *request, e *api.Entitlement) (string, error)) question {
+	return func(r *request) (string, error) {
+		var e api.Entitlement
+		if err := r.get(&e, "entitlements", r.args[0]); err != nil {
+			return "", err
+		}
+		return ask(r, &e)
+	}
+}
+
+func nameOf(e *api.Entitlement) string {
+	return fmt.Sprintf("license %s of %s", e.License, cmp.Or(e.Customer, "customer "+e.Organization))
+}
+
+func askNewCode(_ *request, e *api.Entitlement) (string, error) {
+	text := "Replace the activation code of " + nameOf(e) + "? The old code and its link stop working."
+	if e.Hosted {
+		text += " All seats are freed, and programs need the new code or the new license key."
+	}
+	return text, nil
+}
+
+func askState(r *request, e *api.Entitlement) (string, error) {
+	next, _ := r.object["state"].(string)
+	effect := e.EffectOf(api.State(next))
+	if effect == "" || api.State(next) == e.State { // the server refuses it, or changes nothing
+		return "", nil
+	}
+	return fmt.Sprintf("Make %s %s? %s", nameOf(e), next, effect), nil
+}
+
+func askFreeSeat(r *request, e *api.Entitlement) (string, error) {
+	if r.object["device"] == nil {
+		return "", nil
+	}
+	return fmt.Sprintf("Free the device %s of %s? Another device can then take its seat.", r.object["device"], nameOf(e)), nil
+}
+
+func askDeviceLicense(r *request, e *api.Entitlement) (string, error) {
+	what := "a device license"
+	if uses, given := r.object["uses"].(int64); given {
+		what += " with " + words.Plural(uses, "use", "uses")
+	}
+	return fmt.Sprintf("Issue %s from %s? You can't take it back. It counts against the quota until its last day, "+
+		"also if you revoke the license.", what, nameOf(e)), nil
+}
+
+// askChange shows what the portal's preview shows.
+func askChange(r *request, before *api.Entitlement) (string, error) {
+	var planned api.Amended
+	if err := r.preview(&planned); err != nil {
+		return "", err
+	}
+	var lines []string
+	for _, change := range planned.Changes {
+		lines = append(lines, change.String())
+	}
+	after := &planned.Entitlement
+	for _, fact := range [][3]any{
+		{"valid until", before.LastDay, after.LastDay}, {"template", before.Template, after.Template},
+		{"order number", before.Order, after.Order}, {"servers", before.ServersMax, after.ServersMax},
+		{"moves", before.MovesMax, after.MovesMax}, {"canceled", before.Canceled, after.Canceled},
+		{"hosted", before.Hosted, after.Hosted}, {"for devices", before.Devices, after.Devices},
+		{"contacts", strings.Join(before.Contacts, ", "), strings.Join(after.Contacts, ", ")},
+	} {
+		if fact[1] != fact[2] {
+			lines = append(lines, fmt.Sprintf("%s: %q → %q", fact[0], fmt.Sprint(fact[1]), fmt.Sprint(fact[2])))
+		}
+	}
+	for _, warning := range append(planned.Losses, after.Warnings...) {
+		lines = append(lines, "warning: "+warning)
+	}
+	if r.object["overwriteHost"] == true {
+		lines = append(lines, "warning: a refund or a move that only the host knows is undone")
+	}
+	return strings.Join(append(lines, "Change "+nameOf(before)+"? "+signedForGood), "\n"), nil
+}
+
+const signedForGood = "A license file that a customer has got can't be taken back."
+
+// askRenewal shows the licenses, and limits the request to them: another one may become due before the answer.
+func askRenewal(r *request) (string, error) {
+	var planned api.Renewed
+	if err := r.preview(&planned); err != nil || len(planned.Entitlements) == 0 {
+		return "", err
+	}
+	if err := r.verb.print(terminal.NewTable(r.cmd.ErrOrStderr()), r.client.Raw); err != nil {
+		return "", err
+	}
+	licenses, customers := []string{}, map[string]bool{}
+	for _, e := range planned.Entitlements {
+		licenses, customers[e.Customer] = append(licenses, e.License), true
+	}
+	r.object["licenses"] = licenses
+	whose := planned.Entitlements[0].Customer
+	if len(customers) > 1 {
+		whose = words.Plural(len(customers), "customer", "customers")
+	}
+	return fmt.Sprintf("Renew %s of %s? %s", words.Plural(len(licenses), "license", "licenses"), whose, signedForGood), nil
+}
+
+func askRevoke(r *request) (string, error) {
+	var list accounts.TokenList
+	err := r.get(&list, "tokens")
+	return list.RevokeQuestion(r.args[0]), err
+}
+
+func askDismiss(r *request) (string, error) {
+	var list api.UndeliveredOrderList
+	err := r.get(&list, "undelivered-orders")
+	name := "the entry " + r.args[0]
+	for _, o := range list.Orders {
+		if fmt.Sprint(o.ID) == r.args[0] {
+			name = fmt.Sprintf("the order %s (%s)", cmp.Or(o.Order, o.License), o.Reason)
+		}
+	}
+	return "Dismiss " + name + "? It is not tried again, and its buyer gets nothing for it.", err
+}

@@ -1,0 +1,146 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/signal"
+	"path/filepath"
+	"syscall"
+
+	"github.com/spf13/cobra"
+
+	"muster/activation/api"
+	"muster/activation/command"
+	"muster/activation/store"
+	"muster/internal/cli"
+	"muster/internal/files"
+	"muster/internal/inplace"
+	"muster/internal/input"
+	"muster/internal/owner"
+	"muster/internal/remote"
+	"muster/internal/terminal"
+	"muster/internal/words"
+)
+
+func (p *program) backup() *cobra.Command {
+	var data string
+	c := &cobra.Command{
+		Use:   "backup FILE",
+		Short: "Back up an activation server, also while it runs",
+		Long: `backup writes everything that the server of a data directory keeps into one file, and checks it. The signing key in it stays sealed with its passphrase.
+
+To encrypt the file for transport, use a tool such as age. For backups on a schedule, see "muster-vendor backups".`,
+		Args: cobra.ExactArgs(1),
+	}
+	c.RunE = p.operation(func(args []string) error {
+		return writeBackup(c, dirToBackUp(remote.Flags{Data: data, DataGiven: c.Flags().Changed("data")}), args[0])
+	})
+	c.Flags().StringVar(&data, "data", command.DataDefault, "data directory of the server (MUSTER_VENDOR_DATA)")
+	c.Flags().Bool("json", false, "print the result as JSON")
+	return cli.NamesNew(c, cli.NoBackups...)
+}
+
+// dirToBackUp is the directory that all commands find. Only where that has no running server, the default directory
+// goes first if its server runs, or if it alone has a database.
+func dirToBackUp(f remote.Flags) string {
+	dir := command.Server.Dir(f)
+	if f.DataGiven || command.Server.Runs(dir) {
+		return dir
+	}
+	if command.Server.Runs(f.Data) || !hasDatabase(dir) && hasDatabase(f.Data) {
+		return f.Data
+	}
+	return dir
+}
+
+func hasDatabase(dir string) bool { return remote.Exists(filepath.Join(dir, store.File)) }
+
+func writeBackup(c *cobra.Command, data, file string) error {
+	if source := command.Server.URLSource(remote.Flags{}); source != "" && !c.Flags().Changed("data") {
+		cli.Warn(c, fmt.Sprintf("%s is ignored: backup reads the directory %s; "+
+			`for that server, use "muster-vendor backups now"`, source, data))
+	}
+	ctx, stop := signal.NotifyContext(c.Context(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	progress := terminal.StartProgress(c.ErrOrStderr(), "writing and checking the backup")
+	err := files.WriteWhole(file, func(partial string) error { return store.Backup(ctx, data, partial) })
+	progress.Stop()
+	switch {
+	case errors.Is(err, fs.ErrExist):
+		return fmt.Errorf("%s exists already; choose another name or move it away", file)
+	case err != nil && ctx.Err() != nil:
+		return errors.New("interrupted, so no backup was written")
+	case err != nil:
+		return owner.Explain(data, err)
+	}
+	runs := command.Server.Runs(data)
+	if !runs {
+		cli.Warn(c, fmt.Sprintf("no server runs in %s; if yours runs in another directory, name that with --data", data))
+	}
+	return cli.Print(c, cli.Fields{"file": file, "data": data, "running": runs},
+		"%s: a complete backup of %s, checked", file, data)
+}
+
+func (p *program) restore() *cobra.Command {
+	var data string
+	how := store.Restoring{Check: api.CheckFiles, Change: api.Restored}
+	c := &cobra.Command{
+		Use:   "restore FILE",
+		Short: "Restore an activation server from a backup, after checking it",
+		Long: `restore checks a backup: its pages, the chains of its logs, and the signature of every license file. If nothing is wrong, it becomes the database of the data directory.
+
+The file secrets.key opens the activation codes, the tokens of hosts, the mail password and the webhooks. --replace leaves it in place; copy it into a new directory. Without it, codes keep working but can't be shown, and you set the others again.`,
+		Args: cobra.ExactArgs(1),
+	}
+	c.RunE = p.operation(func(args []string) error {
+		warnOfDataVariable(c, data)
+		return restoreBackup(c, args[0], data, how)
+	})
+	c.Flags().StringVar(&data, "data", command.DataDefault, "data directory")
+	c.Flags().BoolVar(&how.Replace, "replace", false, "replace an existing database; the old one is kept in DIR/before-restore")
+	c.Flags().Bool("json", false, "print the result as JSON")
+	return c
+}
+
+// warnOfDataVariable is for serve and restore. They ignore the variable, since scripts that have set it check backups
+// in the default directory.
+func warnOfDataVariable(c *cobra.Command, data string) {
+	other := input.Variable("MUSTER_VENDOR_DATA")
+	if other != "" && !c.Flags().Changed("data") && filepath.Clean(other) != filepath.Clean(data) {
+		cli.Warn(c, fmt.Sprintf("%s uses %s; for the directory in MUSTER_VENDOR_DATA, give --data %s", c.Name(), data, other))
+	}
+}
+
+const copyIsLive = "a started copy uses the real hosts, mail server and webhooks, so its changes reach real buyers; " +
+	"for a drill, start it on a machine without a network"
+
+func restoreBackup(c *cobra.Command, file, data string, how store.Restoring) error {
+	progress := terminal.StartProgress(c.ErrOrStderr(), "checking the backup")
+	how.Step = progress.Step
+	unreadable, _ := store.Unreadable(context.Background(), file, data) // Restore explains a damaged backup
+	before, err := store.Restore(context.Background(), file, data, how)
+	progress.Stop()
+	if errors.Is(err, inplace.ErrUnfinished) {
+		return err
+	}
+	if err != nil {
+		return fmt.Errorf("nothing was restored: %w", owner.Explain(data, err))
+	}
+	if before != "" && !cli.WantsJSON(c) {
+		fmt.Fprintf(c.OutOrStdout(), "the old database is in %s now\n", before)
+	}
+	if len(unreadable) > 0 {
+		cli.Warn(c, fmt.Sprintf("%s lacks the secrets.key that opens %s. Copy that file there before the start. "+
+			"Without it, codes keep working but can't be shown, and you must set hosts, mail server and webhooks again",
+			data, words.Joined(unreadable, "and")))
+	}
+	fmt.Fprintln(terminal.Wrapping(c.ErrOrStderr()), "note:", copyIsLive)
+	start, err := command.Server.Service().Adopt(data)
+	if err != nil {
+		return err
+	}
+	return cli.Print(c, cli.Fields{"data": data, "replaced": before}, "%s: restored from %s\nNext: %s", data, file, start)
+}
