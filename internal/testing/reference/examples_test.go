@@ -42,7 +42,7 @@ func payment(prefix string, years int) []string {
 
 func buildPrograms(t *testing.T) (dir string) {
 	dir = t.TempDir()
-	build := exec.Command("go", "build", "-o", dir, "muster/cmd/muster", "muster/cmd/muster-vendor")
+	build := exec.Command("go", "build", "-o", dir, "muster/cmd/muster", "muster/cmd/muster-vendor", "muster/cmd/muster-bench")
 	build.Env = proof.BuildEnv()
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)

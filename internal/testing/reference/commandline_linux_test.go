@@ -1,0 +1,164 @@
+//go:build !quick
+
+package reference
+
+import (
+	"encoding/json"
+	"path/filepath"
+	"strings"
+	"testing"
+	"unicode/utf8"
+)
+
+// These tests hold the programs against docs/reference/command-line.md.
+
+// checkFits allows a line only to be too wide for a word that is.
+func checkFits(t *testing.T, what, screen string) {
+	t.Helper()
+	for line := range strings.SplitSeq(screen, "\n") {
+		fits := utf8.RuneCountInString(line) <= columns
+		for word := range strings.FieldsSeq(line) {
+			fits = fits || len(word) > columns
+		}
+		if !fits {
+			t.Errorf("%s is wider than the terminal:\n%s", what, line)
+		}
+	}
+}
+
+// everyday are commands that show something, beside those called list, show and status.
+var everyday = []string{
+	"muster item show Team/item-1", "muster item seats Team/item-1", "muster item queue Team/item-1", "muster project show Team",
+	"muster license show Team", "muster device find", "muster device refused", "muster device use", "muster report --period term",
+	"muster statistics --days 2", "muster records Team reports", "muster seats --key Team.key", "muster check Team.key",
+	"muster alerts log", "muster import less.lic --dry-run", "muster version", "muster verify copy", "muster audit verify audit.log",
+	"muster-vendor entitlement show 11", "muster-vendor entitlement files 11", "muster-vendor entitlement usage",
+	"muster-vendor audit", "muster-vendor messages", "muster-vendor signer log", "muster-vendor inspect Team.lic",
+	"muster-vendor renew --until 2099-01-01 --months 1 --preview", "muster-vendor entitlement import orders.csv --preview",
+	"muster-vendor verify Team.lic --vendor-key acme.key.pub",
+}
+
+func TestOutputFitsTerminalsAndPrograms(t *testing.T) {
+	d := newDesk(t)
+	d.must("muster device try Team && muster backup b && muster restore b --data copy && muster audit export >audit.log")
+	lines, helps := everyday, "muster help"
+	for command, help := range d.helpPages("muster", "muster-vendor", "muster-bench") {
+		helps += "; " + command + " --help"
+		for _, verb := range []string{" list", " show", " status"} {
+			if strings.Contains(help, verb+" [flags]") && strings.HasSuffix(command, verb) && command != "muster sign-on show" {
+				lines = append(lines, command)
+			}
+		}
+	}
+	checkFits(t, "a help page", d.typed(helps, ""))
+	for _, line := range lines {
+		checkFits(t, line, d.typed(line, ""))
+	}
+	lines = append(lines, "muster backup b2", "muster restore b --data copy2", "muster device try Team", "muster use --key Scans.key",
+		"muster statement export s --vendor Acme", "muster token revoke 1", "muster project delete Spare", "muster key Team",
+		"muster-vendor backup v.db", "muster-vendor restore v.db --data vendor-copy", "muster-vendor signer key", "muster-vendor token revoke 1")
+	for _, line := range lines {
+		if out := d.must(line + " --json"); !json.Valid([]byte(out)) {
+			t.Errorf("%s --json prints %q", line, out)
+		}
+	}
+	if out := d.must("muster statistics --format json"); !json.Valid([]byte(out)) {
+		t.Errorf("--format json prints %q", out)
+	}
+}
+
+func TestSlips(t *testing.T) {
+	d := newDesk(t)
+	other := "MUSTER_URL=" + d.admin.url + " MUSTER_TOKEN=" + d.admin.token + " muster status --data test"
+	for _, c := range []struct {
+		line, says string
+		fails      bool
+	}{
+		{"muster staus --limit 3", `did you mean "status"`, true},
+		{"muster-vendor entitlment list", `did you mean "entitlement"`, true},
+		{"muster device ls && muster alerts list && muster project rm Spare", "Spare is deleted", false},
+		{"muster-vendor audit list && muster-vendor entitlement edit 12 --months 1 --dry-run", "Buyer 12 Ltd", false},
+		{"muster-vendor keygen --vendor Acme -o second.key && muster-vendor completion bash", "__start_muster-vendor", false},
+		{"muster address add tcp://other:1", `no command "add"`, true},
+		{"muster-vendor __complete entitlement show ''", "12\tBuyer 12 Ltd", false},
+		{"muster-vendor __complete renew --template ''", "pro", false},
+		{"muster __complete license show ''", "Desk", false},
+		{`muster-vendor renew --until 2099-01-01 --months 1 --template "" --preview`, "--template is empty", false},
+		{`muster device find --project ""`, "--project is empty", false},
+		{other, "--data test is ignored, since MUSTER_URL", false},
+		{`muster status --url ""`, "--url is empty", false},
+		{"muster backup list", "write ./list", true},
+		{"muster backup now", "write ./now", true},
+		{"muster-vendor backup help", "write ./help", true},
+		{"test ! -e list -a ! -e now -a ! -e help && muster backup ./list && muster-vendor backup ./now", "./now: a complete", false},
+		{"muster-vendor mail set-text license.issued --subject S --text-file acme.key", "is a private key", true},
+		{"mkdir real && cp acme.key.pub real/vendor.pub && muster demo --dir real", "would replace real/vendor.pub", true},
+	} {
+		if stdout, stderr, err := d.run(c.line); (err != nil) != c.fails || !strings.Contains(stdout+stderr, c.says) {
+			t.Errorf("%s: %v, want %q in\n%s%s", c.line, err, c.says, stdout, stderr)
+		}
+	}
+	before := d.state()
+	for _, line := range []string{other, "muster report company help", "muster portal open help", "muster-vendor product set list"} {
+		if screen := d.typed(line, "n"); !strings.Contains(screen, asked) || d.state() != before {
+			t.Errorf("%s is not stopped by a question:\n%s", line, screen)
+		}
+	}
+}
+
+func TestVendorBacksUpTheRunningServer(t *testing.T) {
+	d := newDesk(t)
+	running := filepath.Join(d.dir, "muster-vendor-data")
+	d.must("muster-vendor backup old.db && mkdir nightly && cd nightly && muster-vendor restore ../old.db")
+	for variable, want := range map[string]string{
+		running:   "backup of " + running,
+		"":        "warning: no server runs in ./muster-vendor-data",
+		"missing": "warning: no server runs in ./muster-vendor-data",
+	} {
+		if said := d.must("cd nightly && rm -f new.db && MUSTER_VENDOR_DATA=" + variable + " muster-vendor backup new.db 2>&1"); !strings.Contains(said, want) {
+			t.Errorf("with the variable %q, want %q in %s", variable, want, said)
+		}
+	}
+}
+
+func TestTriesSpendNothingUnannounced(t *testing.T) { // [ACT-7]
+	d := newDesk(t)
+	load := func(name, flags string) string {
+		return "muster-bench load --module QR --hold 1s --connections 2 --key @" + name + ".key --product " + name + " " + flags
+	}
+	d.must("muster device try Desk --release")
+	for _, c := range []struct {
+		line, says string
+		spends     bool
+	}{
+		{"muster device try Desk --release", "allows no more seats to be given back", false},
+		{load("Team", "--devices 500"), "would use up a quota", false},
+		{load("Scans", "--devices 20 --rate 2000"), "1,000 are left", false},
+		{load("Scans", "--devices 20 --depth 1"), "would use up a quota", false},
+		{load("Team", "--devices 20 --mix-new 0"), "holds up to 20 seats of Team/item-1 for 30 days; 500 are free", true},
+		{load("Team", "--devices 500 --yes"), "480 are free", true},
+		{"! muster device try Desk.key --release --product Desk --vendor-key acme.key.pub", "keeps it for 365 days", true},
+	} {
+		before := d.state()
+		_, stderr, err := d.run(c.line)
+		if (err == nil) != c.spends || (d.state() != before) != c.spends || !strings.Contains(stderr, c.says) {
+			t.Errorf("%s: %v, want %q in %s", c.line, err, c.says, stderr)
+		}
+	}
+}
+
+func TestThrowawayServersTakeNothing(t *testing.T) { // [ACT-7]
+	d := newDesk(t)
+	const load = "muster-bench load --devices 20 --rate 20 --hold 1s --unpinned"
+	d.must("muster backup b && mkdir srv && muster restore b --data srv/data")
+	before := d.state() + d.must("muster verify srv/data && ls srv")
+	d.must("export MUSTER_ACTIVATION_LINK=$(cat link-12) MUSTER_LICENSE_FILE=missing.lic MUSTER_CONFIG=missing.yaml\n" +
+		load + " --dir srv --json r.json --html r.html\n" + load + " --dir srv --json r.json --html r.html")
+	if after := d.state() + d.must("muster verify srv/data && ls srv"); after != before {
+		t.Errorf("the load has changed\n%s\ninto\n%s", before, after)
+	}
+	key := readText(t, d.dir, "acme.key")
+	if _, stderr, _ := d.run(load + " --html acme.key"); !strings.Contains(stderr, "no report") || readText(t, d.dir, "acme.key") != key {
+		t.Errorf("a report in place of a key: %s", stderr)
+	}
+}

@@ -1,0 +1,181 @@
+//go:build !quick
+
+package reference
+
+import (
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// question is a command that asks at a prompt.
+type question struct {
+	portal  string // the portal's confirmation, with … for its variables; "" if it has a preview or nothing there
+	command string
+	args    string
+	names   string // what the question has to name
+}
+
+// consent are the commands that a script can't run without --yes, so they ask wherever there is a terminal.
+var consent = []string{"muster device count-use", "muster device-license issue"}
+
+// questions are in an order in which scripts can run them all.
+var questions = []question{
+	{"Stop counting by device?", "muster device count-use", "off", "stored use of all devices"},
+	{"Delete …?", "muster project delete", "Spare", "project Spare (1-"},
+	{"Change the session password?", "muster project edit", "Desk --password 'another long secret'", "refused at once"},
+	{"Remove the session password?", "muster project edit", `Team --password "$UNSET"`, "project Team (1-"},
+	{"End the grace period?", "muster project edit", "Scans --password-grace 0s", "earlier license key"},
+	{"Delete the labels?", "muster project edit", "Team --device-labels=false", "labels"},
+	{"Promote this node?", "muster cluster promote", "", "other node is off"},
+	{"Remove node …?", "muster cluster remove", "b", "node b"},
+	{"", "muster cluster recover", "--data lost", "lost alone"},
+	{"Close the portal to other computers?", "muster portal close", "", "lose the connection"},
+	{"Go back to the server’s certificate?", "muster portal certificate remove", "", "its key"},
+	{"Send no mails any more?", "muster alerts mail remove", "", "by mail"},
+	{"Send no webhooks any more?", "muster alerts webhook remove", "", "by webhook"},
+	{"Accept … disputed uses?", "muster item accept-disputed", "Scans/item-1", "0 disputed uses of Scans/item-1"},
+	{"Reject … disputed uses?", "muster item reject-disputed", "Scans/item-1", "never draw quota"},
+	{"Free …?", "muster item free-seats", "Desk/item-1 --unused-days 30", "allows 1 in 30 days"},
+	{"Remove the account …?", "muster account remove", "anna", "anna"},
+	{"End the single sign-on?", "muster sign-on remove", "", "accounts of this server"},
+	{"Revoke the token …?", "muster token revoke", "1", `"automation"`},
+	{"Import this file?", "muster import", "less.lic", "can't be undone"},
+	{"", "muster activation import", "11", "can't be undone"},
+	{"", "muster activate", "$(cat link-11)", "Buyer 11 Ltd"},
+	{"End the contact with …?", "muster activation stop", "11", "license 11"},
+	{"", "muster device-license issue", "ZTN87-1R20F-8XAJ7-HN2E7-P241S-9BHK1-0S44Y-4ZP2W-KJDY8 --item Desk/item-1", "Desk/item-1"},
+	{"", "muster device try", "Desk", "for 365 days"},
+	{"", "muster use", "--key Team.key", "for 30 days"},
+	{"", "muster-bench load", "--key @Team.key --product Team --module QR --devices 2 --connections 1 --hold 1s", "for 30 days"},
+	{"Stop trusting this key of …?", "muster vendor-key remove", "$(muster vendor-key list | awk '/Acme/ {print $1}')", "of Acme"},
+
+	{"", "muster-vendor renew", `--until 2099-01-01 --months 120 --organization "$UNSET"`, "2 licenses of 2 customers"},
+	{"", "muster-vendor entitlement change", "12 --months 12 --order R-1", `"A-12" → "R-1"`},
+	{"Replace the host’s license file?", "muster-vendor entitlement change", "12 --overwrite-host --term Quota=6", "is undone"},
+	{"", "muster-vendor entitlement import", "orders.csv", "Delta Ltd"},
+	{"", "muster-vendor customer import", "customers.csv", "Echo Ltd"},
+	{"Replace the activation code?", "muster-vendor entitlement new-code", "12", "Buyer 12 Ltd"},
+	{"Issue this device license?", "muster-vendor entitlement license-device", "12 --code X", "Buyer 12 Ltd"},
+	{"Free …?", "muster-vendor entitlement free-seat", "12 --item app --device D", "Buyer 12 Ltd"},
+	{"…", "muster-vendor entitlement state", "11 --to revoked", "Buyer 11 Ltd revoked? Devices are refused"},
+	{"Erase … for good?", "muster-vendor customer erase", "12", "Buyer 12 Ltd"},
+	{"Remove this customer?", "muster-vendor customer remove", "11", "Buyer 11 Ltd"},
+	{"Dismiss …?", "muster-vendor undelivered dismiss", "1", "buyer gets nothing"},
+	{"Remove the article …?", "muster-vendor template remove", "pro", "pro"},
+	{"Remove the product …?", "muster-vendor product remove", "App", "App"},
+	{"Remove the webhook …?", "muster-vendor webhook remove", "shop", "shop"},
+	{"Remove the host …?", "muster-vendor host remove", "one", "one"},
+	{"Remove the account …?", "muster-vendor account remove", "anna", "anna"},
+	{"Revoke the token …?", "muster-vendor token revoke", "1", `"shop"`},
+}
+
+// harmless are the portals' confirmations whose commands don't ask, with the reason.
+var harmless = map[string]string{
+	"Disable …?":                  "--enable takes it back",
+	"Remove … from this project?": "audit undo takes it back",
+	"Block this device?":          "unblock takes it back",
+	"Block the chosen devices?":   "unblock takes it back",
+	"Clear the clone?":            "a real clone is found again",
+	"Clear all these clones?":     "a real clone is found again",
+	"Make a new ticket key?":      "no device loses anything",
+	"Undo this change?":           "the change can be made again",
+	"Remove this passkey?":        "there is no such command",
+	"Log in without the app?":     "there is no such command",
+}
+
+var (
+	confirmation = regexp.MustCompile(`data-confirm="((?:[^"{]|\{\{.*?\}\})*)"`)
+	variable     = regexp.MustCompile(`\{\{.*?\}\}`)
+)
+
+// confirmationsIn finds those of the templates in some folders.
+func confirmationsIn(t *testing.T, folders ...string) (found []string) {
+	for _, folder := range folders {
+		must(t, filepath.WalkDir(filepath.Join(moduleRoot(t), folder), func(path string, _ fs.DirEntry, err error) error {
+			if err != nil || filepath.Ext(path) != ".html" {
+				return err
+			}
+			text, err := os.ReadFile(path)
+			for _, m := range confirmation.FindAllStringSubmatch(string(text), -1) {
+				found = append(found, variable.ReplaceAllString(m[1], "…"))
+			}
+			return err
+		}))
+	}
+	return found
+}
+
+func TestEachConfirmationOfAPortalHasAQuestion(t *testing.T) { // [ACT-6]
+	for program, portal := range map[string]string{"muster ": "admin/portal", "muster-vendor ": "activation/portal"} {
+		found := confirmationsIn(t, portal, "internal/web/pages")
+		var covered []string
+		for _, q := range questions {
+			if q.portal != "" && strings.HasPrefix(q.command, program) {
+				covered = append(covered, q.portal)
+			}
+		}
+		for _, text := range found {
+			if !slices.Contains(covered, text) && harmless[text] == "" {
+				t.Errorf("%s asks %q: let its command ask and add it to questions, or add it to harmless", portal, text)
+			}
+		}
+		for _, text := range covered {
+			if !slices.Contains(found, text) {
+				t.Errorf("%s no longer asks %q", portal, text)
+			}
+		}
+	}
+}
+
+func TestPeopleAreAskedAndScriptsAreNot(t *testing.T) { // [ACT-6] [ACT-7]
+	d := newDesk(t)
+	for command, help := range d.helpPages("muster", "muster-vendor", "muster-bench") {
+		listed := slices.ContainsFunc(questions, func(q question) bool { return q.command == command })
+		if declared := strings.Contains(help, "At a prompt, it asks"); declared != listed {
+			t.Errorf("%s: its help declares a question: %v; it is in questions: %v", command, declared, listed)
+		}
+	}
+	d.must("muster project edit Scans --password 'a long first secret' --password-grace 1d")
+	before := d.state()
+	for _, q := range questions {
+		screen := d.typed(q.command+" "+q.args, "n")
+		checkFits(t, q.command, strings.Split(screen, asked)[0])
+		if !strings.Contains(oneLine(screen), q.names) || !strings.Contains(screen, "the answer was not yes") {
+			t.Errorf("%s %s: want a question that names %q, got\n%s", q.command, q.args, q.names, screen)
+		}
+		if after := d.state(); after != before {
+			t.Fatalf("%s %s has changed something after the answer no:\n%s\nwas\n%s", q.command, q.args, after, before)
+		}
+	}
+	for _, q := range questions {
+		if screen := d.scripted(q.command + " " + q.args); strings.Contains(screen, asked) != slices.Contains(consent, q.command) {
+			t.Errorf("%s %s in a script:\n%s", q.command, q.args, screen)
+		}
+	}
+}
+
+func TestConsentGoesOn(t *testing.T) { // [ACT-6]
+	d := newDesk(t)
+	const renew = "muster-vendor renew --until 2099-01-01 --months 12 --organization 12"
+	for name, run := range map[string]func() string{
+		"the answer yes": func() string { return d.typed(renew, "y") },
+		"--yes":          func() string { return d.typed(renew+" --yes", "n") },
+		"-y":             func() string { return d.typed(renew+" -y", "n") },
+		"a script":       func() string { return d.scripted(renew) },
+	} {
+		before := d.must("muster-vendor entitlement show 12")
+		if screen := run(); d.must("muster-vendor entitlement show 12") == before {
+			t.Errorf("with %s, nothing was renewed:\n%s", name, screen)
+		}
+	}
+	for _, line := range []string{renew + " --dry-run", "muster project edit Team --name Crew", "muster use --key Scans.key"} {
+		if screen := d.typed(line, "n"); strings.Contains(screen, asked) {
+			t.Errorf("%s asks:\n%s", line, screen)
+		}
+	}
+}
