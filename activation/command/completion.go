@@ -1,6 +1,7 @@
 package command
 
 import (
+	"context"
 	"encoding/json"
 	"net/http"
 	"net/url"
@@ -28,7 +29,9 @@ func (a *connection) complete(c *cobra.Command, group string) {
 		}
 	}
 	for flag, group := range listedBy {
-		_ = c.RegisterFlagCompletionFunc(flag, a.offer(group)) // it fails if the command has no such flag
+		if c.Flags().Lookup(flag) != nil && (c.Name() != "create" || flag != "license") { // that id is new
+			_ = c.RegisterFlagCompletionFunc(flag, a.offer(group)) // the flag exists, and has no other
+		}
 	}
 }
 
@@ -36,31 +39,49 @@ func (a *connection) complete(c *cobra.Command, group string) {
 // and the command itself says what is wrong.
 func (a *connection) offer(name string) cobra.CompletionFunc {
 	return func(c *cobra.Command, _ []string, begun string) (names []string, _ cobra.ShellCompDirective) {
-		i := slices.IndexFunc(groups, func(g group) bool { return g.use == name })
-		if i < 0 || groups[i].verbs[0].rows == "" {
+		list := listOf(name)
+		client, err := a.connect(c)
+		if list == nil || err != nil {
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}
-		list := &groups[i].verbs[0]
-		for _, row := range a.rowsOf(c, list, begun) {
-			names = append(names, cobra.CompletionWithDesc(
-				strings.Trim(string(row[list.columns[0]]), `"`), pages.Plain(row[list.columns[1]])))
+		rows, _ := list.fetch(c.Context(), client, begun)
+		for _, found := range rows {
+			names = append(names, cobra.CompletionWithDesc(list.nameIn(found), pages.Plain(found[list.columns[1]])))
 		}
 		return names, cobra.ShellCompDirectiveNoFileComp
 	}
 }
 
-func (a *connection) rowsOf(c *cobra.Command, list *verb, begun string) (rows []map[string]json.RawMessage) {
-	client, err := a.connect(c)
-	if err != nil {
+// listOf is the verb that lists the things of a group, or nil.
+func listOf(name string) *verb {
+	i := slices.IndexFunc(groups, func(g group) bool { return g.use == name })
+	if i < 0 || groups[i].verbs[0].rows == "" {
 		return nil
 	}
-	path := remote.Path(list.path)
-	if begun != "" && slices.Contains(list.query, "search") { // the first page may lack it
+	return &groups[i].verbs[0]
+}
+
+type row = map[string]json.RawMessage
+
+// fetch reads the first page of a list. A list that can be searched is narrowed to the beginning of a word.
+func (v *verb) fetch(ctx context.Context, client *remote.Client, begun string) (rows []row, err error) {
+	path := remote.Path(v.path)
+	if begun != "" && slices.Contains(v.query, "search") {
 		path += "?search=" + url.QueryEscape(begun)
 	}
 	var answer map[string]json.RawMessage
-	if client.Call(c.Context(), http.MethodGet, path, nil, &answer) != nil || json.Unmarshal(answer[list.rows], &rows) != nil {
-		return nil
+	if err := client.Call(ctx, http.MethodGet, path, nil, &answer); err != nil {
+		return nil, err
 	}
-	return rows
+	err = json.Unmarshal(answer[v.rows], &rows)
+	return rows, err
+}
+
+// nameIn is the first column of a list's row, by which commands name it.
+func (v *verb) nameIn(found row) (name string) {
+	value := found[v.columns[0]]
+	if json.Unmarshal(value, &name) != nil { // a number
+		return string(value)
+	}
+	return name
 }

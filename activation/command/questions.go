@@ -2,9 +2,11 @@ package command
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -14,6 +16,7 @@ import (
 	"muster/internal/cli"
 	"muster/internal/remote"
 	"muster/internal/terminal"
+	"muster/internal/web"
 	"muster/internal/words"
 )
 
@@ -29,16 +32,31 @@ type request struct {
 // question returns what a person is asked before a request [ACT-6], or "" if it does no harm. It may print a preview.
 type question func(r *request) (string, error)
 
-// confirm asks the verb's question at a prompt. A script makes none of the question's requests.
+// confirm refuses a request that its alias does not mean, and asks the verb's question.
 func (r *request) confirm() error {
-	if r.verb.asks == nil || r.object["preview"] == true || !cli.WillAsk(r.cmd) {
+	if len(r.args) > 0 {
+		if err := cli.CheckSet(r.cmd, r.args[0], r.exists); err != nil {
+			return err
+		}
+	}
+	if r.verb.asks == nil || r.object["preview"] == true {
 		return nil
 	}
-	text, err := r.verb.asks(r)
-	if err != nil || text == "" {
-		return err
+	return cli.ConfirmWith(r.cmd, func() (string, error) { return r.verb.asks(r) })
+}
+
+// exists reports whether the first argument names something that the verb's group has.
+func (r *request) exists() (bool, error) {
+	list := listOf(r.cmd.Parent().Name())
+	if slices.Contains(list.query, "before") { // a list with pages
+		err := r.get(nil, list.path, r.args[0])
+		if p := (*web.Problem)(nil); errors.As(err, &p) && p.Status == http.StatusNotFound {
+			return false, nil
+		}
+		return true, err
 	}
-	return cli.Confirm(r.cmd, text)
+	rows, err := list.fetch(r.cmd.Context(), r.client, "")
+	return slices.ContainsFunc(rows, func(found row) bool { return strings.EqualFold(list.nameIn(found), r.args[0]) }), err
 }
 
 func (r *request) get(out any, path ...string) error {
@@ -95,7 +113,7 @@ func askState(r *request, e *api.Entitlement) (string, error) {
 	if effect == "" || api.State(next) == e.State { // the server refuses it, or changes nothing
 		return "", nil
 	}
-	return fmt.Sprintf("Make %s %s? %s", nameOf(e), next, effect), nil
+	return fmt.Sprintf("Change the state of %s to %s? %s", nameOf(e), next, effect), nil
 }
 
 func askFreeSeat(r *request, e *api.Entitlement) (string, error) {

@@ -4,10 +4,10 @@ import (
 	"context"
 	"fmt"
 	"math"
-	"slices"
 	"time"
 
 	"muster/client"
+	"muster/internal/spending"
 	"muster/internal/words"
 )
 
@@ -17,19 +17,14 @@ type Cost struct {
 	UsesUp bool     // one of them would have nothing left
 }
 
-// Cost asks the server of [Run.Key] what is free, and takes no seat. The server chooses among the items of the product
-// by terms that it does not list, so the load has to fit each of them that has room.
+// Cost asks the server of [Run.Key] what is free, and takes no seat.
 func (r *Run) Cost(ctx context.Context) (cost Cost, err error) {
 	list, err := client.Seats(ctx, client.SeatsOptions{LicenseKey: r.Key, Product: r.Use.Product})
 	if err != nil {
 		return cost, err
 	}
-	items := slices.DeleteFunc(slices.Clone(list.Items), func(it client.ItemSeats) bool { return it.Free == 0 })
-	if len(items) == 0 {
-		items = list.Items
-	}
 	devices, uses := r.Plan.demand()
-	for _, it := range items {
+	for _, it := range spending.Candidates(list.Items) {
 		switch {
 		case it.ChargeWay.Metered():
 			cost.add(uses, &it, "counts up to %s uses on %s for good; %s are left")
@@ -46,8 +41,8 @@ func (c *Cost) add(needed uint64, it *client.ItemSeats, format string) {
 }
 
 func heldFor(it *client.ItemSeats) string {
-	if period := it.ChargeWay.Period(); period > 0 {
-		return "for " + words.Length(int64(period/time.Second))
+	if period := spending.Period(it.ChargeWay); period != "" {
+		return "for " + period
 	}
 	return "while it runs, and until their grants end"
 }

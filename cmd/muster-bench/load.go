@@ -158,6 +158,9 @@ func (l *loadFlags) plan(f *pflag.FlagSet) error {
 	if plan.Way.Separate() && !f.Changed("connections") {
 		plan.Conns = min(lab.SeparateSenders, plan.Devices)
 	}
+	if !f.Changed("connections") && l.file == "" {
+		plan.Conns = min(plan.Conns, max(plan.Devices, 1))
+	}
 	switch {
 	case f.Changed("find-p99"):
 		plan.Find, plan.Stages = &l.find, nil

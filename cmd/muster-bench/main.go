@@ -30,6 +30,7 @@ import (
 	"muster/internal/cli"
 	"muster/internal/fips"
 	"muster/internal/input"
+	"muster/internal/terminal"
 )
 
 func main() {
@@ -56,7 +57,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	if err == nil {
 		return exitOK
 	}
-	fmt.Fprintln(stderr, "muster-bench:", err)
+	fmt.Fprintln(terminal.Wrapping(stderr), "muster-bench:", err)
 	if p.began {
 		return exitFailed
 	}

@@ -36,7 +36,7 @@ To encrypt the file for transport, use a tool such as age. For backups on a sche
 		Args: cobra.ExactArgs(1),
 	}
 	c.RunE = p.operation(func(args []string) error {
-		return writeBackup(c, dirToBackUp(remote.Flags{Data: data, DataGiven: c.Flags().Changed("data")}), args[0])
+		return writeBackup(c, dirToBackUp(c, data), args[0])
 	})
 	c.Flags().StringVar(&data, "data", command.DataDefault, "data directory of the server (MUSTER_VENDOR_DATA)")
 	c.Flags().Bool("json", false, "print the result as JSON")
@@ -44,16 +44,18 @@ To encrypt the file for transport, use a tool such as age. For backups on a sche
 }
 
 // dirToBackUp is the directory that all commands find. Only where that has no running server, the default directory
-// goes first if its server runs, or if it alone has a database.
-func dirToBackUp(f remote.Flags) string {
-	dir := command.Server.Dir(f)
-	if f.DataGiven || command.Server.Runs(dir) {
+// goes first if its server runs, or if it alone has a database: scripts of every release rely on that.
+func dirToBackUp(c *cobra.Command, data string) string {
+	given := c.Flags().Changed("data")
+	dir := command.Server.Dir(remote.Flags{Data: data, DataGiven: given})
+	if given || dir == data || command.Server.Runs(dir) {
 		return dir
 	}
-	if command.Server.Runs(f.Data) || !hasDatabase(dir) && hasDatabase(f.Data) {
-		return f.Data
+	if !command.Server.Runs(data) && (hasDatabase(dir) || !hasDatabase(data)) {
+		return dir
 	}
-	return dir
+	warnOfDataVariable(c, data)
+	return data
 }
 
 func hasDatabase(dir string) bool { return remote.Exists(filepath.Join(dir, store.File)) }
@@ -105,8 +107,8 @@ The file secrets.key opens the activation codes, the tokens of hosts, the mail p
 	return c
 }
 
-// warnOfDataVariable is for serve and restore. They ignore the variable, since scripts that have set it check backups
-// in the default directory.
+// warnOfDataVariable is for a command that uses the default directory instead. serve and restore always do, since
+// scripts that have set the variable check backups there.
 func warnOfDataVariable(c *cobra.Command, data string) {
 	other := input.Variable("MUSTER_VENDOR_DATA")
 	if other != "" && !c.Flags().Changed("data") && filepath.Clean(other) != filepath.Clean(data) {

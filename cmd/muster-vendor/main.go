@@ -27,6 +27,7 @@ import (
 	"muster/internal/examples"
 	"muster/internal/input"
 	"muster/internal/remote"
+	"muster/internal/terminal"
 	"muster/license"
 )
 
@@ -57,7 +58,7 @@ func Run(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	if err == nil {
 		return exitOK
 	}
-	fmt.Fprintf(stderr, "muster-vendor: %s\n", input.WithoutKeys(err))
+	fmt.Fprintf(terminal.Wrapping(stderr), "muster-vendor: %s\n", input.WithoutKeys(err))
 	if usage := (usageError{}); p.started && !errors.As(err, &usage) && !errors.As(err, new(remote.UsageError)) {
 		return exitFailed
 	}

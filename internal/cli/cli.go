@@ -27,8 +27,8 @@ func Finish(root *cobra.Command, groups []Group) {
 		addAliases(cmd)
 		addFlagAliases(cmd)
 	})
-	groupCommands(root, groups)
 	fitHelp(root)
+	groupCommands(root, groups)
 }
 
 // each calls visit for a command and all below it.

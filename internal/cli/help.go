@@ -53,9 +53,11 @@ var lineBreak = regexp.MustCompile(`(?m)^(\S.*)\n(\S)`)
 // fitHelp lists flags in the order of their declaration, which begins with the common ones, and wraps the help at a
 // terminal.
 func fitHelp(root *cobra.Command) {
+	const entry = "{{rpad .Name .NamePadding }} "
+	root.SetUsageTemplate(strings.ReplaceAll(root.UsageTemplate(), entry, entry+" ")) // two spaces mark a description
 	root.SetHelpFunc(func(cmd *cobra.Command, _ []string) {
 		cmd.Flags().SortFlags = false
-		text := strings.TrimSpace(cmp.Or(cmd.Long, cmd.Short))
+		text := strings.ReplaceAll(strings.TrimSpace(cmp.Or(cmd.Long, cmd.Short)), "\t", "  ")
 		columns := terminal.Width(cmd.OutOrStdout())
 		for columns > 0 && lineBreak.MatchString(text) {
 			text = lineBreak.ReplaceAllString(text, "$1 $2")

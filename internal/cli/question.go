@@ -33,17 +33,26 @@ func Yes(cmd *cobra.Command) bool {
 	return flag != nil && flag.Value.String() == "true"
 }
 
-// WillAsk reports whether [Confirm] asks. Only then is a preview worth its requests.
+// WillAsk reports whether [Confirm] asks.
 func WillAsk(cmd *cobra.Command) bool {
 	return !Yes(cmd) && terminal.CallerOf(cmd.InOrStdin()) == terminal.Person
 }
 
 // Confirm asks a person at a prompt, and returns an error unless the answer is yes. A script goes on.
 func Confirm(cmd *cobra.Command, question string) error {
+	return ConfirmWith(cmd, func() (string, error) { return question, nil })
+}
+
+// ConfirmWith is [Confirm] for a question that takes requests, which a script is spared. An empty one is not asked.
+func ConfirmWith(cmd *cobra.Command, question func() (string, error)) error {
 	if !WillAsk(cmd) {
 		return nil
 	}
-	return Agree(cmd, question, "nothing was changed")
+	text, err := question()
+	if err != nil || text == "" {
+		return err
+	}
+	return Agree(cmd, text, "nothing was changed")
 }
 
 // Agree asks whoever is at the standard input. Unless the answer is yes, it returns an error that begins with otherwise.
@@ -82,7 +91,7 @@ func checkNewName(cmd *cobra.Command, args []string) error {
 		return remote.Usage(`%q looks like a command, but stands for %s here, so nothing was written. `+
 			`For a file of that name, write ./%[1]s. See "%[3]s --help"`, name, place, cmd.CommandPath())
 	}
-	return Confirm(cmd, fmt.Sprintf("%q is no command here. Use it as %s?", name, place))
+	return Confirm(cmd, fmt.Sprintf("%q looks like a command, but stands for %s here. Go on?", name, place))
 }
 
 // NoBackups are the names that no backup gets: it holds the keys, and nobody looks for it there.

@@ -116,3 +116,19 @@ func addFlagAliases(cmd *cobra.Command) {
 		})
 	}
 }
+
+// CheckSet keeps the aliases of "set NAME" true to their names: "create" changes nothing that exists, and "edit" makes
+// nothing new. Only these call exists.
+func CheckSet(cmd *cobra.Command, name string, exists func() (bool, error)) error {
+	if cmd.Name() != "set" || cmd.CalledAs() == "set" {
+		return nil
+	}
+	found, err := exists()
+	switch kind, edits := cmd.Parent().Name(), cmd.CalledAs() == "edit"; {
+	case err != nil || found == edits:
+		return err
+	case found:
+		return fmt.Errorf("the %s %s exists already; to change it, run \"%s edit\"", kind, name, cmd.Parent().CommandPath())
+	}
+	return fmt.Errorf("there is no %s %s; to make it, run \"%s add\"", cmd.Parent().Name(), name, cmd.Parent().CommandPath())
+}

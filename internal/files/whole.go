@@ -7,6 +7,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
+	"strings"
 )
 
 // WriteWhole makes a new file that is complete or missing, whenever the process ends. write creates and syncs it under
@@ -15,6 +17,7 @@ func WriteWhole(path string, write func(partial string) error) error {
 	if err := checkFree(path); err != nil {
 		return err
 	}
+	removePartials(path)
 	partial := path + "." + rand.Text()[:6] + ".partial"
 	defer os.Remove(partial)
 	if err := write(partial); err != nil {
@@ -27,6 +30,19 @@ func WriteWhole(path string, write func(partial string) error) error {
 		return err
 	}
 	return syncDir(filepath.Dir(path))
+}
+
+var partialSuffix = regexp.MustCompile(`^(\.[A-Z2-7]{6})?\.partial$`)
+
+// removePartials removes what killed writers have left. A writer that still runs then fails, and leaves no file.
+func removePartials(path string) {
+	entries, _ := os.ReadDir(filepath.Dir(path)) // the writer reports a missing folder
+	for _, e := range entries {
+		suffix, ours := strings.CutPrefix(e.Name(), filepath.Base(path))
+		if ours && partialSuffix.MatchString(suffix) && e.Type().IsRegular() {
+			_ = os.Remove(filepath.Join(filepath.Dir(path), e.Name()))
+		}
+	}
 }
 
 func checkFree(path string) error {

@@ -19,6 +19,9 @@ func TestWriteWhole(t *testing.T) {
 			return errors.Join(os.WriteFile(partial, []byte(text), 0o600), result)
 		})
 	}
+	if err := os.WriteFile(path+".ABCDEF.partial", nil, 0o600); err != nil { // of a writer that was killed
+		t.Fatal(err)
+	}
 	if err := write("ha", broken); !errors.Is(err, broken) {
 		t.Errorf("got %v, want the writer's error", err)
 	}

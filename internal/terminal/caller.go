@@ -24,5 +24,9 @@ func CallerOf(stdin io.Reader) Caller {
 	if !input.IsTerminal(stdin) {
 		return Script
 	}
-	return callerAt(stdin.(*os.File))
+	caller := callerAt(stdin.(*os.File))
+	if caller == Person && os.Getenv("CI") != "" { // jobs often give each command a terminal, for its colors
+		return Script
+	}
+	return caller
 }

@@ -72,7 +72,7 @@ func (t *Table) fit(rows grid) string {
 	}
 	text := Wrap(rows.layout(rows.share(t.columns)), t.columns) // a long path moves below its name
 	if hidden != nil {
-		text += Wrap("Not shown: "+strings.Join(hidden, ", ")+". Widen the terminal, or add --json.\n", t.columns)
+		text += Wrap("Not shown: "+strings.Join(hidden, ", ")+". A wider terminal or a pipe has all columns.\n", t.columns)
 	}
 	return text
 }
@@ -130,6 +130,9 @@ func (g grid) share(columns int) []int {
 		return 0
 	})
 	full := g.widths(length)
+	if !g.hasHeadings() {
+		least[0] = max(least[0], min(full[0], columns/2)) // the name of a field stays on one line
+	}
 	widths := slices.Clone(full)
 	for limit := min(slices.Max(full), columns); limit > 0 && total(widths) > columns; limit-- {
 		for i := range widths {

@@ -47,8 +47,10 @@ func TestWrapKeepsWhatIsCopied(t *testing.T) {
 	key := "join muster1" + strings.Repeat("k", 60)
 	for line, want := range map[string]string{
 		key: key,
-		`  muster restore old.backup --reason "disk was replaced" --replace`: "  muster restore old.backup --reason \\\n" +
-			`      "disk was replaced" --replace`,
+		`  muster restore old.backup --reason "disk was replaced" --replace`: "  muster restore old.backup \\\n" +
+			`      --reason "disk was replaced" \` + "\n      --replace",
+		`nothing was spent; see "muster help load testing"`:      "nothing was spent; see\n\"muster help load testing\"",
+		"  # At a terminal, you can leave out the flag --trust.": "  # At a terminal, you can leave out the\n  # flag --trust.",
 		"  --idle  time without use after which a seat goes to another": "  --idle  time without use after which a\n" +
 			"          seat goes to another",
 		"Remove the account anna? Its sessions end at once. [y/N] ": "Remove the account anna? Its sessions end\nat once. [y/N] ",
@@ -97,7 +99,7 @@ func TestTables(t *testing.T) {
 func TestNarrowTableNamesWhatItLeavesOut(t *testing.T) {
 	text := "ITEM\tCHARGE WAY\tPRODUCT\tNOW\n5001/readers\tconcurrent-instance\tReader\t3 of 20 seats in use\n"
 	want := "ITEM          PRODUCT  NOW\n5001/readers  Reader   3 of 20 seats in use\n" +
-		"Not shown: CHARGE WAY. Widen the terminal, or add --json.\n"
+		"Not shown: CHARGE WAY. A wider terminal or a pipe has all\ncolumns.\n"
 	if got := printed(60, text, "CHARGE WAY", "PRODUCT"); got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}

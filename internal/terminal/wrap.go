@@ -64,6 +64,9 @@ var (
 	lineHead  = regexp.MustCompile(`^ *(?:\S+(?: \S+){0,3}  +)?`)
 	command   = regexp.MustCompile(`^ +(?:[A-Z_]+=\S*\s+)*(?:muster|curl|printf|echo|export|cat|--\w)`)
 	shellWord = regexp.MustCompile(`(?:[^\s"']|"[^"]*"|'[^']*'|["'])+`)
+	bareFlag  = regexp.MustCompile(`^--?[\w-]+$`)
+	// textWord is a word, or a command in quotes, which a reader may copy.
+	textWord = regexp.MustCompile(`\S*"muster[^"]*"\S*|\S+`)
 )
 
 func wrapLine(line string, columns int) string {
@@ -71,16 +74,47 @@ func wrapLine(line string, columns int) string {
 	indent := len(line) - len(strings.TrimLeft(line, " "))
 	if len(head) == indent && command.MatchString(line) {
 		const more = "    "
-		lines := fill(shellWord.FindAllString(line, -1), columns-indent-len(more)-len(` \`))
-		return head + strings.Join(lines, " \\\n"+head+more)
+		room := columns - indent - len(more) - len(` \`)
+		return head + strings.Join(fill(shellWords(line, room), room), " \\\n"+head+more)
 	}
-	words, hang := strings.Fields(line[len(head):]), length(head)
-	if hang > indent && columns-hang < max(textMin, longestWord(line[len(head):])) {
+	if comment, ok := strings.CutPrefix(line[indent:], "# "); ok {
+		head = line[:indent] + "# "
+		return head + strings.Join(fill(strings.Fields(comment), columns-len(head)), "\n"+head)
+	}
+	text, hang := line[len(head):], length(head)
+	if hang > indent && columns-hang < max(textMin, longestWord(text)) {
 		hang = min(indent+4, columns-longestWord(line))
 		head = strings.TrimRight(head, " ") + "\n" + strings.Repeat(" ", hang)
 	}
 	end := line[len(strings.TrimRight(line, " ")):] // the space behind a question
-	return head + strings.Join(fill(words, columns-hang-len(end)), "\n"+strings.Repeat(" ", hang)) + end
+	room := columns - hang - len(end)
+	return head + strings.Join(fill(textWords(text, room), room), "\n"+strings.Repeat(" ", hang)) + end
+}
+
+// shellWords keeps a flag beside its value, if both fit on a line.
+func shellWords(line string, room int) (words []string) {
+	for _, word := range shellWord.FindAllString(line, -1) {
+		last := len(words) - 1
+		isValue := last >= 0 && bareFlag.MatchString(words[last]) && word[0] != '-'
+		if last >= 0 && (word == `\` || isValue && length(words[last]+word) < room) {
+			words[last] += " " + word
+		} else {
+			words = append(words, word)
+		}
+	}
+	return words
+}
+
+// textWords keeps a quoted command together, if it fits on a line.
+func textWords(text string, room int) (words []string) {
+	for _, word := range textWord.FindAllString(text, -1) {
+		if length(word) <= room {
+			words = append(words, word)
+		} else {
+			words = append(words, strings.Fields(word)...)
+		}
+	}
+	return words
 }
 
 // fill puts as many words on each line as fit.

@@ -17,8 +17,9 @@ import (
 	"muster/internal/patience"
 	"muster/internal/remote"
 	"muster/internal/sdkspec/sentences"
+	"muster/internal/spending"
+	"muster/internal/terminal"
 	"muster/internal/unsigned"
-	"muster/internal/words"
 	"muster/license"
 	"muster/protocol"
 )
@@ -120,7 +121,7 @@ func (r *request) vendorWords() string {
 }
 
 func (r *request) say(format string, args ...any) {
-	fmt.Fprintf(r.stderr, "muster: "+format+"\n", args...)
+	fmt.Fprintf(terminal.Wrapping(r.stderr), "muster: "+format+"\n", args...)
 }
 
 // warn prints a problem that the command survives; err may be nil.
@@ -134,11 +135,9 @@ func (r *request) warn(err error) {
 func (r *request) noteKeptSeat(d device, g *license.Grant) {
 	if g != nil && g.ChargeWay.Period() > 0 && !d.person {
 		r.say("this machine keeps its seat of %s/%s after the job, for %s; in a container, set XDG_STATE_HOME to a volume",
-			g.LicenseID, g.ItemID, periodOf(g.ChargeWay))
+			g.LicenseID, g.ItemID, spending.Period(g.ChargeWay))
 	}
 }
-
-func periodOf(way license.ChargeWay) string { return words.Length(int64(way.Period() / time.Second)) }
 
 func (r *request) warnOfGrace(g *license.Grant) {
 	if g != nil && g.Flags&license.GrantInGrace != 0 {

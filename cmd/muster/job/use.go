@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -16,6 +17,8 @@ import (
 	"muster/internal/input"
 	"muster/internal/remote"
 	"muster/internal/sdkspec/timing"
+	"muster/internal/spending"
+	"muster/internal/words"
 	"muster/license"
 	"muster/protocol"
 )
@@ -145,12 +148,17 @@ func (c *counter) confirmSeat(ctx context.Context, d device) error {
 		return nil
 	}
 	items, _ := c.listItems(ctx, true) // the check-in explains a failure
-	i := slices.IndexFunc(items, func(it client.ItemSeats) bool { return it.Free > 0 })
-	if i < 0 || items[i].ChargeWay.Period() == 0 {
+	var seats []string
+	for _, it := range spending.Candidates(items) {
+		if period := spending.Period(it.ChargeWay); period != "" {
+			seats = append(seats, fmt.Sprintf("of %s (%s free) for %s", it.Name, words.Number(it.Free), period))
+		}
+	}
+	if seats == nil {
 		return nil
 	}
-	return cli.Agree(c.cmd, fmt.Sprintf("This home directory has no seat of %s yet. Take one (%d free) for %s?",
-		items[i].Name, items[i].Free, periodOf(items[i].ChargeWay)), "nothing was counted")
+	question := "This home directory is a new device, which may take a seat " + strings.Join(seats, ", or ") + ". Go on?"
+	return cli.Agree(c.cmd, question, "nothing was counted")
 }
 
 func (c *counter) add(ctx context.Context, s *spool.Spool) error {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -24,6 +25,9 @@ func (a *connection) accountCommands() *cobra.Command {
 	})
 	var role string
 	set := a.command("set NAME", "Create an account, or change its role or password", cobra.ExactArgs(1), func(s *session, args []string) error {
+		if err := cli.CheckSet(s.cmd, args[0], func() (bool, error) { return s.hasAccount(args[0]) }); err != nil {
+			return err
+		}
 		password, err := s.newPassword("password of " + args[0] + " (empty: as it is): ")
 		if err != nil {
 			return err
@@ -71,6 +75,12 @@ func (s *session) setAccount(name string, in *access.AccountChange) error {
 			"add them again in the portal\n", name)
 	}
 	return err
+}
+
+func (s *session) hasAccount(name string) (bool, error) {
+	var list accounts.AccountList
+	err := s.call(http.MethodGet, remote.Path("accounts"), nil, &list)
+	return slices.ContainsFunc(list.Accounts, func(a accounts.Account) bool { return strings.EqualFold(a.Name, name) }), err
 }
 
 // hasSecondFactor reports whether an account has an app or a passkey. It only serves a warning, so an error means no.

@@ -59,7 +59,7 @@ func (s *session) deviceUsePath(args []string) (string, error) {
 }
 
 func showDeviceUse(t *table, use *admin.UseByDevice) {
-	t.optional("DISPUTED", "PERIOD", "PROJECT", "WAITED", "REFUSALS", "ITEM")
+	t.optional("DISPUTED", "PROJECT", "WAITED", "REFUSALS", "ITEM")
 	t.row("PERIOD", "DEVICE", "LABEL", "ITEM", "PROJECT", "USES", "HELD", "WAITED", "REFUSALS", "DISPUTED")
 	for _, d := range use.Devices {
 		t.row(d.Period, d.Device, d.Label, d.Item, d.Project, d.Uses, words.Hours(d.HeldSeconds),

@@ -122,7 +122,7 @@ func (a *connection) freeUnusedCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if err := s.confirm(func() (string, error) { return s.freeQuestion(args[0], days) }); err != nil {
+		if err := cli.ConfirmWith(s.cmd, func() (string, error) { return s.freeQuestion(args[0], days) }); err != nil {
 			return err
 		}
 		return showAnswer(s, http.MethodPost, path, admin.UnusedSeatsToFree{UnusedDays: days}, func(t *table, freed *admin.FreedSeats) {
@@ -292,7 +292,7 @@ func (a *connection) disputeCommand(name, short string, accept bool) *cobra.Comm
 		if err != nil {
 			return err
 		}
-		if err := s.confirm(func() (string, error) { return s.disputeQuestion(path, accept) }); err != nil {
+		if err := cli.ConfirmWith(s.cmd, func() (string, error) { return s.disputeQuestion(path, accept) }); err != nil {
 			return err
 		}
 		return showAnswer(s, http.MethodPost, path, &admin.Decision{Accept: accept}, func(t *table, d *admin.Disputes) {

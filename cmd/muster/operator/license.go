@@ -102,7 +102,7 @@ func (a *connection) vendorKeyCommands() *cobra.Command {
 	})
 	suspend := false
 	remove := a.command("remove KEY", "Stop trusting a vendor key, for example one that leaked", cobra.ExactArgs(1), func(s *session, args []string) error {
-		if err := s.confirm(func() (string, error) { return s.distrustQuestion(args[0]) }); err != nil {
+		if err := cli.ConfirmWith(s.cmd, func() (string, error) { return s.distrustQuestion(args[0], suspend) }); err != nil {
 			return err
 		}
 		if err := s.call(http.MethodDelete, remote.Path("vendor-keys", args[0])+"?suspend="+strconv.FormatBool(suspend), nil, nil); err != nil {
@@ -114,7 +114,7 @@ func (a *connection) vendorKeyCommands() *cobra.Command {
 	return cli.Parent("vendor-key", "Manage trusted vendor keys", add, list, cli.Asks(remove, "first"))
 }
 
-func (s *session) distrustQuestion(id string) (string, error) {
+func (s *session) distrustQuestion(id string, suspend bool) (string, error) {
 	var list admin.VendorKeyList
 	err := s.call(http.MethodGet, remote.Path("vendor-keys"), nil, &list)
 	for _, key := range list.VendorKeys {
@@ -122,8 +122,11 @@ func (s *session) distrustQuestion(id string) (string, error) {
 			id += " of " + key.Vendor
 		}
 	}
-	return "Stop trusting the key " + id + "? License files that it signed are suspended, " +
-		"and devices get no new grants for them.", err
+	effect := "New license files that it has signed are refused."
+	if suspend {
+		effect = "License files that it has signed are suspended, and devices get no new grants for them."
+	}
+	return "Stop trusting the key " + id + "? " + effect, err
 }
 
 // VendorKeys reads the vendor keys that --vendor-key names [FILE-5]. The error

@@ -38,21 +38,9 @@ func (s *session) agreeToTrust(key *admin.NewKey, otherwise string) error {
 	return cli.Agree(s.cmd, signed+"\nTrust this vendor and continue?", otherwise)
 }
 
-// confirm is [cli.Confirm] for a question that takes requests, which a script is spared. An empty one is not asked.
-func (s *session) confirm(question func() (string, error)) error {
-	if !cli.WillAsk(s.cmd) {
-		return nil
-	}
-	text, err := question()
-	if err != nil || text == "" {
-		return err
-	}
-	return cli.Confirm(s.cmd, text)
-}
-
 // confirmProject asks about a project by its name, since the command line may have its id.
 func (s *session) confirmProject(id string, question func(p *admin.Project) string) error {
-	return s.confirm(func() (string, error) {
+	return cli.ConfirmWith(s.cmd, func() (string, error) {
 		var p admin.Project
 		err := s.call(http.MethodGet, remote.Path("projects", id), nil, &p)
 		return question(&p), err
@@ -67,13 +55,13 @@ func changeQuestion(p *admin.Project, in *admin.ProjectChange) string {
 	case in.Password != nil && *in.Password == "" && p.PasswordSet:
 		effects = append(effects, "The session password is removed, so anybody who knows the project can use it.")
 		fallthrough
-	case in.Password != nil && *in.Password != "":
+	case in.Password != nil && *in.Password != p.Password:
 		keys := "Applications with the present key are refused at once, since there is no --password-grace."
 		if grace != nil && *grace > 0 {
 			keys = "Applications need the new key within " + words.Length(*grace) + "."
 		}
 		effects = append(effects, "The license key changes. "+keys)
-	case in.Password == nil && grace != nil && *grace == 0 && !p.OldPasswordUntil.IsZero():
+	case grace != nil && *grace == 0 && !p.OldPasswordUntil.IsZero():
 		effects = append(effects, "Applications with an earlier license key are refused from now on.")
 	}
 	if in.DeviceLabels != nil && !*in.DeviceLabels && p.DeviceLabels {

@@ -3,13 +3,14 @@ package operator
 import (
 	"errors"
 	"fmt"
-	"slices"
-	"time"
+	"strings"
 
 	"github.com/spf13/cobra"
 
+	"muster/admin"
 	sdk "muster/client"
 	"muster/internal/cli"
+	"muster/internal/spending"
 	"muster/internal/terminal"
 	"muster/internal/words"
 )
@@ -25,8 +26,8 @@ func (t *trial) announce(cmd *cobra.Command) error {
 	if err != nil || len(list.Items) == 0 { // the check-in explains a refusal better
 		return nil
 	}
-	item := &list.Items[max(0, slices.IndexFunc(list.Items, func(it sdk.ItemSeats) bool { return it.Free > 0 }))]
-	cost, lasting, err := t.costOf(item)
+	costs, lasting, err := t.costsOf(spending.Candidates(list.Items))
+	cost := strings.Join(costs, ", or ")
 	switch {
 	case err != nil || cost == "":
 		return err
@@ -37,30 +38,53 @@ func (t *trial) announce(cmd *cobra.Command) error {
 	return err
 }
 
+// costsOf lists what a try spends of each item that may serve it. It refuses a release that can't succeed.
+func (t *trial) costsOf(items []sdk.ItemSeats) (costs []string, lasting bool, err error) {
+	for _, item := range items {
+		cost, lasts := t.costOf(&item)
+		if t.release && lasts && item.HasSeats() && t.session != nil {
+			seats, err := t.session.seatsOf(item.Name)
+			if err != nil {
+				return nil, false, err
+			}
+			if seats.ReleasesCount && seats.FreeLeft == 0 && len(items) == 1 {
+				return nil, false, fmt.Errorf("nothing was spent: %s allows no more seats to be given back now, "+
+					"so this try would keep one for %s; %s", item.Name, spending.Period(item.ChargeWay), freeCheck)
+			}
+			cost, lasts = releaseCost(&item, &seats.Freeing), seats.ReleasesCount
+		}
+		if cost != "" {
+			costs, lasting = append(costs, cost), lasting || lasts
+		}
+	}
+	return costs, lasting, nil
+}
+
 // costOf is what a try spends of an item, or "" for nothing.
-func (t *trial) costOf(item *sdk.ItemSeats) (cost string, lasting bool, err error) {
-	period := words.Length(int64(item.ChargeWay.Period() / time.Second))
-	seat := fmt.Sprintf("takes a seat of %s (%s free)", item.Name, words.Number(item.Free))
+func (t *trial) costOf(item *sdk.ItemSeats) (cost string, lasting bool) {
+	period, free := spending.Period(item.ChargeWay), words.Number(item.Free)
+	seat := fmt.Sprintf("takes a seat of %s (%s free)", item.Name, free)
 	switch {
 	case item.ChargeWay.Metered() && t.uses > 0:
-		return fmt.Sprintf("counts %s on %s", words.Plural(t.uses, "use", "uses"), item.Name), false, nil
+		uses := words.Plural(t.uses, "use", "uses")
+		return fmt.Sprintf("counts %s on %s (%s left)", uses, item.Name, free), uint64(t.uses) >= item.Free
 	case !item.HasSeats() || t.release && period == "":
-		return "", false, nil
+		return "", false
 	case period == "":
-		return seat + " until its grant ends, unless you add --release", false, nil
-	case !t.release:
-		return seat + " for " + period, true, nil
-	case t.session == nil:
-		return seat + ", and keeps it for " + period + " if the license allows no more releases", true, nil
+		return seat + " until its grant ends", false
+	case t.release:
+		return seat + ", and keeps it for " + period + " if the license allows no more releases", true
 	}
-	seats, err := t.session.seatsOf(item.Name)
+	return seat + " for " + period, true
+}
+
+// releaseCost is costOf for a seat that is given back, where the server has told whether that counts [DEV-6].
+func releaseCost(item *sdk.ItemSeats, freeing *admin.Freeing) string {
 	switch {
-	case err != nil || !seats.ReleasesCount:
-		return "", false, err
-	case seats.FreeLeft == 0:
-		return "", false, fmt.Errorf("nothing was spent: %s allows no more seats to be given back now, "+
-			"so this try would keep one for %s; %s", item.Name, period, freeCheck)
+	case !freeing.ReleasesCount:
+		return ""
+	case freeing.FreeLeft == 0:
+		return fmt.Sprintf("keeps a seat of %s for %s", item.Name, spending.Period(item.ChargeWay))
 	}
-	return fmt.Sprintf("gives its seat of %s back, which the license allows %s more in 30 days",
-		item.Name, words.Plural(seats.FreeLeft, "time", "times")), true, nil
+	return fmt.Sprintf("uses one of the releases that %s allows in 30 days (%d left)", item.Name, freeing.FreeLeft)
 }

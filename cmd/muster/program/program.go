@@ -25,6 +25,7 @@ import (
 	"muster/internal/examples"
 	"muster/internal/input"
 	"muster/internal/remote"
+	"muster/internal/terminal"
 	"muster/server/parts"
 	"muster/server/replica"
 	"muster/storage"
@@ -69,7 +70,7 @@ func Run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	if ended := job.Ended(0); errors.As(err, &ended) {
 		return int(ended)
 	}
-	fmt.Fprintln(stderr, "muster:", input.WithoutKeys(err))
+	fmt.Fprintln(terminal.Wrapping(stderr), "muster:", input.WithoutKeys(err))
 	if job.Owns(cmd) {
 		return job.ExitCode(err)
 	}

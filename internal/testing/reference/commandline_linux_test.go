@@ -55,7 +55,7 @@ func TestOutputFitsTerminalsAndPrograms(t *testing.T) {
 		checkFits(t, line, d.typed(line, ""))
 	}
 	lines = append(lines, "muster backup b2", "muster restore b --data copy2", "muster device try Team", "muster use --key Scans.key",
-		"muster statement export s --vendor Acme", "muster token revoke 1", "muster project delete Spare", "muster key Team",
+		"muster statement export s --vendor Acme", "muster token revoke 1", "muster project delete Spare", "muster statement preview --vendor Acme",
 		"muster-vendor backup v.db", "muster-vendor restore v.db --data vendor-copy", "muster-vendor signer key", "muster-vendor token revoke 1")
 	for _, line := range lines {
 		if out := d.must(line + " --json"); !json.Valid([]byte(out)) {
@@ -79,6 +79,11 @@ func TestSlips(t *testing.T) {
 		{"muster device ls && muster alerts list && muster project rm Spare", "Spare is deleted", false},
 		{"muster-vendor audit list && muster-vendor entitlement edit 12 --months 1 --dry-run", "Buyer 12 Ltd", false},
 		{"muster-vendor keygen --vendor Acme -o second.key && muster-vendor completion bash", "__start_muster-vendor", false},
+		{"muster-vendor customer create 12 --name Other", "customer 12 exists already", true},
+		{"muster-vendor customer edit 99 --name Typo", "no customer 99", true},
+		{"muster-vendor template add pro --months 1", "template pro exists already", true},
+		{"muster-vendor customer add 13 --name New && muster-vendor template edit pro --months 6", "New", false},
+		{"echo 'a long password of anna' | muster account add anna --role admin && muster account add anna", "exists already", true},
 		{"muster address add tcp://other:1", `no command "add"`, true},
 		{"muster-vendor __complete entitlement show ''", "12\tBuyer 12 Ltd", false},
 		{"muster-vendor __complete renew --template ''", "pro", false},
@@ -113,7 +118,7 @@ func TestVendorBacksUpTheRunningServer(t *testing.T) {
 	for variable, want := range map[string]string{
 		running:   "backup of " + running,
 		"":        "warning: no server runs in ./muster-vendor-data",
-		"missing": "warning: no server runs in ./muster-vendor-data",
+		"missing": "warning: backup uses ./muster-vendor-data; for the directory in MUSTER_VENDOR_DATA",
 	} {
 		if said := d.must("cd nightly && rm -f new.db && MUSTER_VENDOR_DATA=" + variable + " muster-vendor backup new.db 2>&1"); !strings.Contains(said, want) {
 			t.Errorf("with the variable %q, want %q in %s", variable, want, said)
@@ -124,7 +129,7 @@ func TestVendorBacksUpTheRunningServer(t *testing.T) {
 func TestTriesSpendNothingUnannounced(t *testing.T) { // [ACT-7]
 	d := newDesk(t)
 	load := func(name, flags string) string {
-		return "muster-bench load --module QR --hold 1s --connections 2 --key @" + name + ".key --product " + name + " " + flags
+		return "muster-bench load --module QR --hold 1s --key @" + name + ".key --product " + name + " " + flags
 	}
 	d.must("muster device try Desk --release")
 	for _, c := range []struct {
@@ -134,7 +139,7 @@ func TestTriesSpendNothingUnannounced(t *testing.T) { // [ACT-7]
 		{"muster device try Desk --release", "allows no more seats to be given back", false},
 		{load("Team", "--devices 500"), "would use up a quota", false},
 		{load("Scans", "--devices 20 --rate 2000"), "1,000 are left", false},
-		{load("Scans", "--devices 20 --depth 1"), "would use up a quota", false},
+		{load("Scans", "--devices 20 --depth 1 --connections 2"), "would use up a quota", false},
 		{load("Team", "--devices 20 --mix-new 0"), "holds up to 20 seats of Team/item-1 for 30 days; 500 are free", true},
 		{load("Team", "--devices 500 --yes"), "480 are free", true},
 		{"! muster device try Desk.key --release --product Desk --vendor-key acme.key.pub", "keeps it for 365 days", true},
@@ -143,6 +148,23 @@ func TestTriesSpendNothingUnannounced(t *testing.T) { // [ACT-7]
 		_, stderr, err := d.run(c.line)
 		if (err == nil) != c.spends || (d.state() != before) != c.spends || !strings.Contains(stderr, c.says) {
 			t.Errorf("%s: %v, want %q in %s", c.line, err, c.says, stderr)
+		}
+	}
+}
+
+// The server chooses by modules, which it does not list.
+func TestTriesReckonWithEachItem(t *testing.T) { // [ACT-7]
+	d := newDesk(t)
+	d.must(`uuid=$(muster status | grep -Eo '[0-9A-F-]{36}')
+muster-vendor draft --key acme.key --organization 1 --license-id Pool --product Desk --modules 1D --model floating --quota 50 --expiry never -o d
+muster-vendor activate --key acme.key --uuid $uuid d -o pool.lic && muster import pool.lic --project Desk
+muster project edit Desk --items Pool/item-1,Desk/item-1`)
+	for line, names := range map[string]string{
+		"muster device try Desk --modules QR": "Desk/item-1 (2 free) for 365 days", "muster device try Scans --uses 1000": "1,000 left",
+		"muster use --key Desk.key --modules QR": "Desk/item-1 (2 free) for 365 days",
+	} {
+		if screen := oneLine(d.typed(line, "n")); !strings.Contains(screen, names) || !strings.Contains(screen, asked) {
+			t.Errorf("%s: want a question that names %q, got %s", line, names, screen)
 		}
 	}
 }

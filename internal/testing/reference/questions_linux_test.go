@@ -51,7 +51,7 @@ var questions = []question{
 	{"", "muster device-license issue", "ZTN87-1R20F-8XAJ7-HN2E7-P241S-9BHK1-0S44Y-4ZP2W-KJDY8 --item Desk/item-1", "Desk/item-1"},
 	{"", "muster device try", "Desk", "for 365 days"},
 	{"", "muster use", "--key Team.key", "for 30 days"},
-	{"", "muster-bench load", "--key @Team.key --product Team --module QR --devices 2 --connections 1 --hold 1s", "for 30 days"},
+	{"", "muster-bench load", "--key @Team.key --product Team --module QR --devices 2 --hold 1s", "for 30 days"},
 	{"Stop trusting this key of …?", "muster vendor-key remove", "$(muster vendor-key list | awk '/Acme/ {print $1}')", "of Acme"},
 
 	{"", "muster-vendor renew", `--until 2099-01-01 --months 120 --organization "$UNSET"`, "2 licenses of 2 customers"},
@@ -62,7 +62,7 @@ var questions = []question{
 	{"Replace the activation code?", "muster-vendor entitlement new-code", "12", "Buyer 12 Ltd"},
 	{"Issue this device license?", "muster-vendor entitlement license-device", "12 --code X", "Buyer 12 Ltd"},
 	{"Free …?", "muster-vendor entitlement free-seat", "12 --item app --device D", "Buyer 12 Ltd"},
-	{"…", "muster-vendor entitlement state", "11 --to revoked", "Buyer 11 Ltd revoked? Devices are refused"},
+	{"…", "muster-vendor entitlement state", "11 --to revoked", "Buyer 11 Ltd to revoked? Devices are refused"},
 	{"Erase … for good?", "muster-vendor customer erase", "12", "Buyer 12 Ltd"},
 	{"Remove this customer?", "muster-vendor customer remove", "11", "Buyer 11 Ltd"},
 	{"Dismiss …?", "muster-vendor undelivered dismiss", "1", "buyer gets nothing"},
@@ -144,8 +144,8 @@ func TestPeopleAreAskedAndScriptsAreNot(t *testing.T) { // [ACT-6] [ACT-7]
 	before := d.state()
 	for _, q := range questions {
 		screen := d.typed(q.command+" "+q.args, "n")
-		checkFits(t, q.command, strings.Split(screen, asked)[0])
-		if !strings.Contains(oneLine(screen), q.names) || !strings.Contains(screen, "the answer was not yes") {
+		checkFits(t, q.command, strings.ReplaceAll(screen, asked+" n", asked))
+		if !strings.Contains(oneLine(screen), q.names) || !strings.Contains(oneLine(screen), "the answer was not yes") {
 			t.Errorf("%s %s: want a question that names %q, got\n%s", q.command, q.args, q.names, screen)
 		}
 		if after := d.state(); after != before {
@@ -166,6 +166,7 @@ func TestConsentGoesOn(t *testing.T) { // [ACT-6]
 		"the answer yes": func() string { return d.typed(renew, "y") },
 		"--yes":          func() string { return d.typed(renew+" --yes", "n") },
 		"-y":             func() string { return d.typed(renew+" -y", "n") },
+		"CI":             func() string { return d.typed("CI=true "+renew, "n") },
 		"a script":       func() string { return d.scripted(renew) },
 	} {
 		before := d.must("muster-vendor entitlement show 12")
