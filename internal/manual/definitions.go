@@ -18,7 +18,7 @@ func (m *Manual) writeDefinitions(w io.Writer, name string) bool {
 	for _, s := range m.sections {
 		for _, row := range s.rows() {
 			if rankOf(s.Page.Path) == rankList && s.defines(row, name) {
-				t := terminal{source: s.Page.source}
+				t := m.terminal(s.Page.source)
 				t.block(row, "")
 				where := strings.Join(slices.Compact([]string{s.Page.Title, s.Title}), ": ")
 				texts = append(texts, fmt.Sprintf("%s\n  (%s)\n", strings.TrimSpace(t.out.String()), where))

@@ -28,6 +28,8 @@ import (
 
 // Manual is a set of pages in Markdown.
 type Manual struct {
+	Columns int // of the terminal that shows the topics; 0 for another output
+
 	markdown goldmark.Markdown
 	pages    []*Page
 	sections []*Section // by the rank of their pages

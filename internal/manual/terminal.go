@@ -2,6 +2,7 @@ package manual
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -11,11 +12,17 @@ import (
 
 // terminal writes Markdown for a terminal, in lines of at most columns.
 type terminal struct {
-	source []byte
-	out    bytes.Buffer
+	source  []byte
+	columns int
+	out     bytes.Buffer
 }
 
-const columns = 80
+// columnsMax is the width of a topic, unless a terminal is narrower.
+const columnsMax = 88
+
+func (m *Manual) terminal(source []byte) *terminal {
+	return &terminal{source: source, columns: min(cmp.Or(m.Columns, columnsMax), columnsMax)}
+}
 
 func (t *terminal) block(n ast.Node, indent string) {
 	switch n := n.(type) {
@@ -120,7 +127,7 @@ func (t *terminal) wrap(text, first, rest string) {
 	line := first
 	for i, word := range strings.Fields(text) {
 		switch {
-		case i > 0 && len(line)+1+len(word) > columns:
+		case i > 0 && len(line)+1+len(word) > t.columns:
 			t.out.WriteString(line + "\n")
 			line = rest + word
 		case i > 0:

@@ -184,7 +184,7 @@ func (m *Manual) Link(topic string) string {
 func (m *Manual) Topic(w io.Writer, topic string) bool {
 	found, ok := m.find(topic)
 	if ok {
-		t := terminal{source: found.page.source}
+		t := m.terminal(found.page.source)
 		for _, n := range found.nodes {
 			t.block(n, "")
 		}

@@ -29,6 +29,9 @@ func helpCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
+			if columns := terminal.Width(cmd.OutOrStdout()); columns > 0 {
+				handbook.Columns = columns
+			}
 			h := help{cmd.OutOrStdout(), handbook, cmd.Root()}
 			if found, rest, err := h.root.Find(args); err == nil && len(rest) == 0 {
 				return h.command(found, strings.Join(args, "-"))
