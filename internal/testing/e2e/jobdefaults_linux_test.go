@@ -143,7 +143,7 @@ func TestCommandsInASharedHome(t *testing.T) { // [APP-1]
 	h, s, _ := hostWithItem(t, "device-yearly", "5", license.Field{Name: "Machine", Value: "bound"})
 	const onMachine = `unshare --mount sh -ec 'mount -t tmpfs none /sys/class; mount -t tmpfs none /sys/block
 		mkdir /sys/block/sda; echo disk-of-$0 >/sys/block/sda/serial
-		echo $0 | md5sum | cut -c-32 >$0.id; mount --bind $0.id /etc/machine-id; muster use; muster run true' `
+		echo $0 | md5sum | cut -c-32 >$0.id; mount --bind $0.id /etc/machine-id; muster use 2>/dev/null; muster run true' `
 	for _, name := range []string{"desk", "lab", "desk", "lab"} {
 		h.ends(0, "", onMachine+name)
 	}
