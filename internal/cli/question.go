@@ -55,7 +55,7 @@ func ConfirmWith(cmd *cobra.Command, question func() (string, error)) error {
 	return Agree(cmd, text, "nothing was changed")
 }
 
-// Agree asks whoever is at the standard input. Unless the answer is yes, it returns an error that begins with otherwise.
+// Agree asks a question, also in a script. Unless the answer is yes, it returns an error that begins with otherwise.
 func Agree(cmd *cobra.Command, question, otherwise string) error {
 	answer, err := Ask(cmd, question+" [y/N] ")
 	if err == nil && !slices.Contains([]string{"y", "yes"}, strings.ToLower(answer)) {
@@ -94,5 +94,5 @@ func checkNewName(cmd *cobra.Command, args []string) error {
 	return Confirm(cmd, fmt.Sprintf("%q looks like a command, but stands for %s here. Go on?", name, place))
 }
 
-// NoBackups are the names that no backup gets: it holds the keys, and nobody looks for it there.
+// NoBackups are refused as names of a backup. People mean them as commands, and would overlook the file with the keys.
 var NoBackups = []string{"help", "list", "now"}
