@@ -122,3 +122,21 @@ func TestUpgradeCountsSales(t *testing.T) {
 		t.Errorf("days, kinds and counts are %q, want %q (%v)", got, want, err)
 	}
 }
+
+func TestUpgradeLogsItsSteps(t *testing.T) {
+	for dir, want := range map[string]bool{older(t): true, t.TempDir(): false} {
+		var log strings.Builder
+		s, _, err := OpenLogged(dir, slog.New(slog.NewTextHandler(&log, nil)))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := s.Close(); err != nil {
+			t.Fatal(err)
+		}
+		for _, step := range []string{"backs up the database first", "step=2 steps="} {
+			if strings.Contains(log.String(), step) != want {
+				t.Errorf("%q is wanted: %v, in the log %q", step, want, &log)
+			}
+		}
+	}
+}
