@@ -40,7 +40,7 @@ To encrypt the file for transport, use a tool such as age. For backups on a sche
 	})
 	c.Flags().StringVar(&data, "data", command.DataDefault, "data directory of the server (MUSTER_VENDOR_DATA)")
 	c.Flags().Bool("json", false, "print the result as JSON")
-	return cli.NamesNew(c, cli.NoBackups...)
+	return cli.NamesBackup(c)
 }
 
 // dirToBackUp is the directory that all commands find. Only where that has no running server, the default directory

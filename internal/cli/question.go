@@ -2,20 +2,17 @@ package cli
 
 import (
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"muster/internal/input"
-	"muster/internal/remote"
 	"muster/internal/terminal"
 )
 
 const yesFlag = "yes"
-
-// newNameKey is the annotation of [NamesNew]. Its value is the refused verbs, separated by spaces.
-const newNameKey = "muster new name"
 
 // Asks declares that a command asks at a prompt [ACT-6], and says in its help when, such as "first" or "before it
 // changes a password".
@@ -67,32 +64,9 @@ func Agree(cmd *cobra.Command, question, otherwise string) error {
 // Ask reads a line that a person types.
 func Ask(cmd *cobra.Command, prompt string) (string, error) {
 	fmt.Fprint(terminal.Wrapping(cmd.ErrOrStderr()), prompt)
+	if keyboard, ok := cmd.InOrStdin().(*os.File); ok && !input.IsTerminal(cmd.ErrOrStderr()) {
+		fmt.Fprint(terminal.Wrapping(keyboard), prompt) // behind "2>log", the command would seem to hang
+	}
 	line, err := input.SecretLine(cmd.InOrStdin())
 	return strings.TrimSpace(line), err
 }
-
-// verbs are the words that people type after a command, in the belief that it has subcommands.
-var verbs = []string{"help", "list", "ls", "show", "status", "now"}
-
-// NamesNew declares that the first argument of a command may name something new. A person who gives a verb there is
-// asked. The verbs in refused are an error, also in a script.
-func NamesNew(cmd *cobra.Command, refused ...string) *cobra.Command {
-	cmd.Annotations = map[string]string{newNameKey: strings.Join(refused, " ")}
-	return cmd
-}
-
-func checkNewName(cmd *cobra.Command, args []string) error {
-	refused, declared := cmd.Annotations[newNameKey]
-	if !declared || len(args) == 0 || !slices.Contains(verbs, strings.ToLower(args[0])) {
-		return nil
-	}
-	name, place := args[0], strings.Trim(strings.Fields(cmd.Use)[1], "[]")
-	if slices.Contains(strings.Fields(refused), strings.ToLower(name)) {
-		return remote.Usage(`%q looks like a command, but stands for %s here, so nothing was written. `+
-			`For a file of that name, write ./%[1]s. See "%[3]s --help"`, name, place, cmd.CommandPath())
-	}
-	return Confirm(cmd, fmt.Sprintf("%q looks like a command, but stands for %s here. Go on?", name, place))
-}
-
-// NoBackups are refused as names of a backup. People mean them as commands, and would overlook the file with the keys.
-var NoBackups = []string{"help", "list", "now"}

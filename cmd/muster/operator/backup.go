@@ -33,7 +33,7 @@ func (a *connection) backupCommand() *cobra.Command {
 	cmd.Long = cmd.Short + `.
 For backups on a schedule, see "muster backups". To bring one back, see "muster restore".`
 	e.flags(cmd.Flags())
-	return cli.NamesNew(cmd, cli.NoBackups...)
+	return cli.NamesBackup(cmd)
 }
 
 func (s *session) backupToFile(path string, e *encryption) error {

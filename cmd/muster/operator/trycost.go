@@ -1,6 +1,7 @@
 package operator
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"strings"
@@ -19,14 +20,7 @@ const freeCheck = `"muster check" tests a license key and spends nothing`
 
 // announce says what a try will spend, and asks a person before it takes a seat for long [ACT-7].
 func (t *trial) announce(cmd *cobra.Command) error {
-	list, err := sdk.Seats(cmd.Context(), sdk.SeatsOptions{LicenseKey: t.key, Product: t.use.Product})
-	if errors.Is(err, sdk.ErrNoAnswer) {
-		return err
-	}
-	if err != nil || len(list.Items) == 0 { // the check-in explains a refusal better
-		return nil
-	}
-	costs, lasting, err := t.costsOf(spending.Candidates(list.Items))
+	costs, lasting, err := t.costs(cmd.Context())
 	cost := strings.Join(costs, ", or ")
 	switch {
 	case err != nil || cost == "":
@@ -36,6 +30,19 @@ func (t *trial) announce(cmd *cobra.Command) error {
 	}
 	_, err = fmt.Fprintf(terminal.Wrapping(cmd.ErrOrStderr()), "note: this try %s; %s\n", cost, freeCheck)
 	return err
+}
+
+func (t *trial) costs(ctx context.Context) (costs []string, lasting bool, err error) {
+	list, err := sdk.Seats(ctx, sdk.SeatsOptions{LicenseKey: t.key, Product: t.use.Product})
+	switch {
+	case errors.Is(err, sdk.ErrNoAnswer):
+		return nil, false, err
+	case errors.Is(err, sdk.ErrOlderServer):
+		return []string{"may take a seat for up to a year; the server is too old to say"}, true, nil
+	case err != nil: // the check-in explains a refusal better
+		return nil, false, nil
+	}
+	return t.costsOf(spending.Candidates(list.Items))
 }
 
 // costsOf lists what a try spends of each item that may serve it. It refuses a release that can't succeed.

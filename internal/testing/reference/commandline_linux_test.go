@@ -93,7 +93,7 @@ func TestSlips(t *testing.T) {
 		{other, "--data test is ignored, since MUSTER_URL", false},
 		{`muster status --url ""`, "--url is empty", false},
 		{"muster backup list", "write ./list", true},
-		{"muster backup now", "write ./now", true},
+		{"muster backup now", `see "muster backups --help"`, true},
 		{"muster-vendor backup help", "write ./help", true},
 		{"test ! -e list -a ! -e now -a ! -e help && muster backup ./list && muster-vendor backup ./now", "./now: a complete", false},
 		{"muster-vendor mail set-text license.issued --subject S --text-file acme.key", "is a private key", true},
@@ -104,7 +104,7 @@ func TestSlips(t *testing.T) {
 		}
 	}
 	before := d.state()
-	for _, line := range []string{other, "muster report company help", "muster portal open help", "muster-vendor product set list"} {
+	for _, line := range []string{other, "muster report company help 2>log", "muster portal open help", "muster-vendor product set list"} {
 		if screen := d.typed(line, "n"); !strings.Contains(screen, asked) || d.state() != before {
 			t.Errorf("%s is not stopped by a question:\n%s", line, screen)
 		}
