@@ -18,7 +18,7 @@ import (
 )
 
 // What an operator sets and sees of usage alerts (docs/ALERTS.md). When they
-// are evaluated and sent is in alertcheck.go and alertdelivery.go.
+// are evaluated and sent is in alert_check.go and alert_delivery.go.
 
 // alertAPI is usage alerts.
 type alertAPI struct {

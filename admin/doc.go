@@ -42,16 +42,17 @@
 //
 // # Files
 //
-//   - admin.go, answers.go: the API as a whole, and its errors and pages; upgrading.go: functions that wait for all nodes
-//   - server.go, limits.go, addresses.go, zone.go, company.go, remote.go: the server and its settings
-//   - presets.go, presetlicenses.go: licenses and addresses from the program's settings
-//   - licensefiles.go, importing.go, preview.go, losses.go, vendorkeys.go: license files, their import, and whose they may be
-//   - vendor_activate.go, vendor_links.go, vendor_updates.go, uploads.go: activation by code, and the daily contact
-//   - items.go, terms.go, itemstatus.go: items, and their words; holders.go, queue.go, disputes.go: their seats and use
-//   - projects.go, allow.go, key.go, secrets.go: projects, their license keys, and who has read these
-//   - devices.go, devicesearch.go, devicelicenses.go: devices
-//   - statistics.go, records.go, report.go, statements.go: what was used; usagetypes.go: the types of these answers
-//   - alerts.go, alerting.go, alertcheck.go, alertdelivery.go: the settings of alerts, their evaluation and delivery
-//   - accounts.go, signon.go, audit.go, undo.go: who may do what, and what was done
-//   - backup.go, cluster.go: backups, and the nodes of a cluster
+// The first word of a file's name is its subject.
+//
+//   - admin, openapi: the API as a whole, its errors and pages, and its description
+//   - server: the server, its settings, limits and health problems
+//   - license: license files, their preview and their import
+//   - vendor: trusted vendor keys, activation by code, and the daily contact
+//   - item: items, their words, their seats and their disputed use
+//   - project: projects, their license keys and passwords
+//   - device: devices, device licenses, and the use of each device
+//   - stats: statistics, records, reports and usage statements
+//   - alert: the settings of alerts, their evaluation and delivery
+//   - account, audit: who may do what, and what was done
+//   - backup, cluster: backups, and the nodes of a cluster
 package admin

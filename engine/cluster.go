@@ -111,7 +111,7 @@ func (c *Core) Needs() catalog.Level {
 }
 
 // newerEffect is one that not every release with clusters knows. Core.write writes it, unless it belongs to
-// the counting that counting.go switches on as a whole.
+// the counting that stats_since.go switches on as a whole.
 type newerEffect interface {
 	effect
 	append(b []byte) []byte

@@ -42,26 +42,26 @@ type Config struct {
 // only the part and the state. One goroutine, the decider, calls the methods of Core, except
 // [Core.Catalog] and [Core.Tallies], which any goroutine may call.
 type Core struct {
-	state // state.go: the tables and the current batch, which all parts share
+	state // core_state.go: the tables and the current batch, which all parts share
 
 	Edit *catalog.Edit // what operators change
 
-	counters      counters       // counters.go: all counters, by their keys
-	shares        shares         // shares.go: how many seats are held, until when
-	records       records        // details.go: the latest reports, authorizations and denials
+	counters      counters       // counter.go: all counters, by their keys
+	shares        shares         // quota_shares.go: how many seats are held, until when
+	records       records        // stats_records.go: the latest reports, authorizations and denials
 	ledger        ledgerState    // ledger.go: the minutes of the ledger
-	creditIndex   creditIndex    // credit.go
-	grants        grantBatch     // grants.go: the grants of the current batch
-	tokens        tokenKey       // streams.go
-	refusedLabels refusedLabels  // labels.go
+	creditIndex   creditIndex    // scan_credit.go
+	grants        grantBatch     // checkin_grants.go: the grants of the current batch
+	tokens        tokenKey       // stream.go
+	refusedLabels refusedLabels  // device_labels.go
 	queues        queues         // queue.go: who waits for a seat
-	loans         loans          // loans.go: the seats that are held without contact
-	idle          idleWatch      // idle.go: since when floating seats are held
-	surplus       surplusWatch   // surplus.go: the seats beyond a limit
-	seatLists     seatListBudget // seatlist.go
-	uses          useIndex       // usetable.go: use by device
-	counting      counting       // counting.go
-	tally         tallies        // tallies.go
+	loans         loans          // loan.go: the seats that are held without contact
+	idle          idleWatch      // seat_idle.go: since when floating seats are held
+	surplus       surplusWatch   // seat_surplus.go: the seats beyond a limit
+	seatLists     seatListBudget // seat_list.go
+	uses          useIndex       // stats_usetable.go: use by device
+	counting      counting       // stats_since.go
+	tally         tallies        // stats_metrics.go
 	cluster       clusterState   // cluster.go: the epoch, and the release that all nodes run
 
 	config    Config
@@ -77,9 +77,9 @@ type Core struct {
 	shortages    recentRows[seatKey]
 	labelRows    map[uint32]uint32 // first row of a device's label, by its primary row
 	leavingSeats []place           // see releaseLeavingSeats
-	starts       []serverStart     // see starts.go
-	recalls      recalls           // see revisions.go
-	periodsOf    periodsMark       // see period.go
+	starts       []serverStart     // see ledger_copies.go
+	recalls      recalls           // see stream_recall.go
+	periodsOf    periodsMark       // see quota_period.go
 	floor        setBackFloor      // see maySetBackBefore
 
 	// For check-ins that ask for a stream.

@@ -14,15 +14,15 @@ const (
 	spanTotal          = 0  // since the beginning
 	spanDenials        = 1  // since the beginning; module is the code
 	spanFreed          = 2  // seats that were free before their grants ended, bucket is the day
-	spanDisputed       = 3  // counts above the ceiling: see pace.go
-	spanCredit         = 4  // what is set aside for devices: see credit.go
-	spanShared         = 5  // totals that are shared with another part of the cluster: see uncounted.go
-	spanFirst          = 6  // a first report after a separation: see uncounted.go
+	spanDisputed       = 3  // counts above the ceiling: see scan_ceiling.go
+	spanCredit         = 4  // what is set aside for devices: see scan_credit.go
+	spanShared         = 5  // totals that are shared with another part of the cluster: see cluster_import.go
+	spanFirst          = 6  // a first report after a separation: see cluster_import.go
 	spanQueue          = 7  // waiting for an item's seats: see queue.go
-	spanHistory        = 8  // which history is missing: see history.go
+	spanHistory        = 8  // which history is missing: see counter_history.go
 	spanItemDenials    = 9  // like spanDenials, by project and item
-	spanShortages      = 10 // distinct devices that found no room: see shortages.go
-	spanDisputedModule = 11 // undecided counts of a day and a module: see pace.go
+	spanShortages      = 10 // distinct devices that found no room: see stats_shortages.go
+	spanDisputedModule = 11 // undecided counts of a day and a module: see scan_ceiling.go
 	spanSeries         = 256
 )
 
@@ -56,7 +56,7 @@ type counterRows struct {
 		row uint32
 	}
 	aged  [tiers]aging
-	notes uint32 // rows of notes for others, see uncounted.go
+	notes uint32 // rows of notes for others, see cluster_import.go
 	// totals are the rows that never age, under each scope that covers them: what ever was counted for what.
 	totals map[Scope][]uint32
 }
@@ -70,7 +70,7 @@ type counters struct {
 	separatedAt uint32                // second at which this server went on without others, 0: it never did
 	notesFrom   uint32                // row before which there are no notes of that any more
 
-	// See retention.go and history.go.
+	// See counter_retention.go and counter_history.go.
 	shares      *shares // read for the periods of items
 	limit       uint32  // rows
 	oldLimit    uint32  // that of older releases

@@ -141,7 +141,7 @@ func (c *counters) oldest(t tier, end uint32) (row uint32, ok bool) {
 	})
 }
 
-// overNote finds a row with a note for others whose time is over, see uncounted.go. It looks at some rows
+// overNote finds a row with a note for others whose time is over, see cluster_import.go. It looks at some rows
 // at a time, for there may be many.
 func (c *counters) overNote() (row uint32, ok bool) {
 	if c.separatedAt == 0 || c.now < int64(c.separatedAt)+mergeSeconds {

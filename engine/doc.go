@@ -63,28 +63,23 @@
 //
 // # Files
 //
-//   - core.go, state.go, rows.go: the core and its parts, the tables, and the layout of their rows
-//   - decide.go: where a request begins; streams.go, placement.go and resume.go: which stream it continues
-//   - checkin.go, match.go, grants.go: a check-in, the item that it gets, and its signed grant
-//   - room.go: whether an item has room, and why not; revisions.go: how a revision reaches devices
-//   - report.go, counters.go: a report, and where it counts
-//   - limits.go, retention.go, reuse.go, aging.go: which rows a full table reuses; history.go: what is missing then
-//   - seats.go, shares.go, expiries.go, slots.go, peaks.go: who holds seats, and what counts against the quota
-//   - slotrows.go, slotindex.go: in which slots each seat was counted
-//   - credit.go, pace.go, withdraw.go, rejection.go: uses that are set aside, above the ceiling, or rejected afterwards
-//   - queue.go, waiting.go, offers.go: the queues, what check-ins do with them, and the seats that are kept for waiters
-//   - surplus.go, ranking.go: the seats beyond a smaller limit; moves.go: seats that change their project
-//   - freeing.go, vacancies.go, predecessors.go: seats that are freed by hand, and devices that come back
-//   - period.go, creditperiod.go: quotas that start again
-//   - users.go, allow.go, idle.go, seatlist.go: seats of people, who may have one, idle ones, and their list
-//   - loans.go, lending.go, borrowers.go, devicelicenses.go: seats that are held without contact, and device licenses
-//   - effect*.go: what the journal holds
-//   - ledger.go, statement.go, starts.go: the ledger, usage statements, other copies of the server's data
-//   - cluster.go, uncounted.go: epochs, upgrades node by node, counts of a part that was cut off
-//   - statistics.go, tallies.go, details.go, devices.go, labels.go, edits.go: what operators read and change
-//   - refusals.go, shortages.go, demand.go: who was refused, who found no room, and how many seats were needed
-//   - deviceuse.go, usetable.go: use by device; counting.go: since when these are counted
-//   - erasure.go: the erasure of names in a project
+// The first word of a file's name is its subject.
+//
+//   - core: the core and its parts, its tables, its clock, and where a request begins (core_decide.go)
+//   - rows: the layout of rows, the limits of the tables, and which rows a full table reuses
+//   - effect: what the journal holds
+//   - stream: which stream a request continues, and how a revision reaches it (stream_recall.go)
+//   - checkin: a check-in, the item that it gets, and its signed grant
+//   - quota: whether an item has room, what counts against its quota, and quotas that start again
+//   - report, counter, slot: a report, the counters that it adds to, and the slots in which a seat was counted
+//   - scan: uses that are set aside, above the ceiling, or rejected afterwards
+//   - seat: who holds a seat, and how it ends, moves or is freed; named users
+//   - queue: devices that wait for a seat, and the seats that are kept for them
+//   - loan: seats that are held without contact, by borrowing or by a device license
+//   - device: what operators read and change of single devices
+//   - stats: statistics, records, demand, refusals and use by device
+//   - ledger: the ledger, usage statements, and other copies of the server's data
+//   - cluster: epochs, upgrades node by node, and the counts of a part that was cut off
 //
 // docs/internals/ARCHITECTURE.md says what other packages do.
 package engine

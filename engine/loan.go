@@ -35,7 +35,7 @@ func readLoan(data []byte) loan {
 	return loan{[16]byte(r.take(16)), r.u32(), r.u32(), r.u32(), r.u64()}
 }
 
-// loans is the part of the core that reads and indexes loans. It writes no effects; lending.go does.
+// loans is the part of the core that reads and indexes loans. It writes no effects; loan_lending.go does.
 type loans struct {
 	*state
 	objects *catalog.Objects

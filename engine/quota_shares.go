@@ -58,7 +58,7 @@ type shares struct {
 	byScope       map[Scope]*share
 	all           []*share
 	touchedShares []*share
-	hour          uint32   // whose peaks are begun, see peaks.go
+	hour          uint32   // whose peaks are begun, see stats_peaks.go
 	unopened      []*share // whose peak of that hour may not be written yet
 }
 

@@ -35,10 +35,10 @@ const (
 	flagUnproven // the stream has not proved to be of the device that first had the UUID [CLI-10]
 	flagRemoved  // the operator has removed the client; set in its primary row
 
-	markShift = 8 // the next seven bits are the mark of revisions, see revisions.go
+	markShift = 8 // the next seven bits are the mark of revisions, see stream_recall.go
 	markBits  = 0x7f << markShift
 
-	flagWoken = 1 << 15 // the stream's last change was the first since it was resumed, see resume.go
+	flagWoken = 1 << 15 // the stream's last change was the first since it was resumed, see stream_resume.go
 )
 
 // seat is a client UUID's place on one item through one project. A client holds
@@ -114,7 +114,7 @@ type counterRow struct {
 const counterValues = 6
 
 // slotRow remembers in which slots a seat was counted, for items that count
-// devices or instances a slot. See slotrows.go.
+// devices or instances a slot. See slot_rows.go.
 type slotRow struct {
 	owner  uint32 // place of the seat
 	item   uint32 // of the seat then; the place may have gone to another item
@@ -180,7 +180,7 @@ type labelRow struct {
 	text    [labelHalf]byte
 }
 
-// creditRow is what is set aside of an item for a stream, see credit.go.
+// creditRow is what is set aside of an item for a stream, see scan_credit.go.
 type creditRow struct {
 	stream  uint32 // device row
 	item    uint32 // ordinal, 0: the row has no owner
@@ -207,7 +207,7 @@ type useKey struct {
 	item, project uint16 // ordinals; the item is 0 for refusals that name none
 }
 
-// useRow is what a device did in the day or month of its page, see deviceuse.go. A free row has no project.
+// useRow is what a device did in the day or month of its page, see stats_deviceuse.go. A free row has no project.
 type useRow struct {
 	useKey
 	booked    uint32 // uses that can't be rejected: unreported credits, device licenses and accepted disputes
@@ -226,7 +226,7 @@ type refusalKey struct {
 	project uint32 // ordinal
 }
 
-// refusalRow is a device's latest series of denials, see refusals.go. An askedRow follows it.
+// refusalRow is a device's latest series of denials, see stats_refusals.go. An askedRow follows it.
 type refusalRow struct {
 	refusalKey
 	item        uint32 // ordinal, 0: none
@@ -245,7 +245,7 @@ type askedRow struct {
 
 const rowsPerRefusal = 2
 
-// shortageRow says when an item had no room for a device, see shortages.go. Times are unix seconds.
+// shortageRow says when an item had no room for a device, see stats_shortages.go. Times are unix seconds.
 type shortageRow struct {
 	seatKey
 	last, lastOverQuota uint32

@@ -27,7 +27,7 @@ const (
 	creditSetAside = iota
 	creditNotReported
 	creditUnlimited // grants of applications that do not know the term
-	creditWithdrawn // counted, and then rejected by the operator: see withdraw.go
+	creditWithdrawn // counted, and then rejected by the operator: see scan_withdraw.go
 )
 
 func creditKey(project, item uint32) counterKey {

@@ -15,7 +15,7 @@ import (
 //
 //   - open: the seat was freed.
 //   - retaken: the freed device has a seat again. A device that finds no room gets that seat, and the vacancy is open
-//     again. That holds for the item's active time from the freeing on, see predecessors.go.
+//     again. That holds for the item's active time from the freeing on, see seat_predecessors.go.
 //   - forgotten: after 30 days.
 
 // vacancy is a seat that was freed by hand. An object has those of an item, the oldest first.

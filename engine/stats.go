@@ -48,7 +48,7 @@ type SeriesQuery struct {
 	key         int // of the total rows, where sums go on
 	at          int // interval of that key
 
-	// See seriesscan.go.
+	// See stats_series.go.
 	planned bool
 	keys    int
 	scan    *seriesScan

@@ -82,7 +82,7 @@ type records struct {
 	*state
 	rings    rings
 	limit    uint32    // pages
-	counters *counters // for the marks of history.go
+	counters *counters // for the marks of counter_history.go
 }
 
 // indexDetails finds every ring by its pages.

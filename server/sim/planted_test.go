@@ -68,15 +68,15 @@ var plants = []plant{
 		"c.release(c.manifest.previous+1)", "c.release(c.manifest.begin+1000)",
 	},
 	{
-		"a resent change counts again", "engine/streams.go",
+		"a resent change counts again", "engine/stream.go",
 		"	case r.Seq > d.lastSeq:\n		return standsAhead", "	case r.Seq == d.lastSeq && r.Tag == d.lastTag && r.Tag%4 == 0:\n		return standsNext\n	case r.Seq > d.lastSeq:\n		return standsAhead",
 	},
 	{
-		"an operator's edit that is not in the journal", "engine/edits.go",
+		"an operator's edit that is not in the journal", "engine/core_edits.go",
 		"data: data}\n	c.body = e.append(c.body)\n	e.apply(c)", "data: data}\n	if key.Kind != catalog.ObjectProject {\n		c.body = e.append(c.body)\n	}\n	e.apply(c)",
 	},
 	{
-		"an operator's edit that a checkpoint leaves out", "engine/state.go",
+		"an operator's edit that a checkpoint leaves out", "engine/core_state.go",
 		"Objects: c.objects.TakeDirty(),\n", "Objects: slices.DeleteFunc(c.objects.TakeDirty(), func(o catalog.Object) bool { return o.Key.Kind == catalog.ObjectProject && o.Index%3 == 0 }),\n",
 		"import (\n", "import (\n	\"slices\"\n",
 	},
@@ -101,7 +101,7 @@ var plants = []plant{
 		"uint64(line.Count) > f.left(limit) {", "uint64(line.Count) > f.left(limit)+20 {",
 	},
 	{
-		"a credit is not in the journal", "engine/credit.go",
+		"a credit is not in the journal", "engine/scan_credit.go",
 		"		c.write(&c.creditIndex.effect)\n", "		if c.index%16 > 0 {\n			c.body = e.append(c.body)\n		}\n		c.creditIndex.effect.apply(c)\n",
 	},
 	{
@@ -114,11 +114,11 @@ var plants = []plant{
 var limitPlants = []plant{
 	noSeriesPlant, noReservePlant,
 	{
-		"history is given up without a mark", "engine/retention.go",
+		"history is given up without a mark", "engine/counter_retention.go",
 		"			c.raiseMark(horizonsKey, uint8(t), c.counter(row).key.bucket+1)\n", "",
 	},
 	{
-		"records are given up without a mark", "engine/details.go",
+		"records are given up without a mark", "engine/stats_records.go",
 		"uint8(from.kind), uint32(from.day)+1)", "uint8(from.kind), 0)",
 	},
 }
@@ -126,11 +126,11 @@ var limitPlants = []plant{
 // These two are for the judge of the promises as well.
 var (
 	noSeriesPlant = plant{
-		"a full table records no more series", "engine/counters.go",
+		"a full table records no more series", "engine/counter.go",
 		"c.leading && !c.givenUp(k):", "c.leading && (k.span < spanSeries || c.rowsTaken() < c.limit):",
 	}
 	noReservePlant = plant{
-		"a full table has no stream for a known device", "engine/streams.go",
+		"a full table has no stream for a known device", "engine/stream.go",
 		"c.newRow(further, c.streamsMax())", "c.newRow(further, 0)",
 	}
 )
@@ -138,15 +138,15 @@ var (
 // latePlants need full tables and reports that are weeks late, as the model has them.
 var latePlants = []plant{
 	{
-		"a full table gives up the slots of floating seats", "engine/retention.go",
+		"a full table gives up the slots of floating seats", "engine/counter_retention.go",
 		"35 * oneDay, 35 * oneDay}", "35 * oneDay, oneDay}",
 	},
 	{
-		"a row of slots is reused while reports can name it", "engine/slotindex.go",
+		"a row of slots is reused while reports can name it", "engine/slot_index.go",
 		"max(0, s.now-LateSeconds)", "s.now+86400",
 	},
 	{
-		"a replay counts in a row that was given up", "engine/counters.go",
+		"a replay counts in a row that was given up", "engine/counter.go",
 		"ok && !c.derived && c.counter(row).key != k:", "false:",
 	},
 }
