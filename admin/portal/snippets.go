@@ -154,11 +154,11 @@ int main() {
 
 	{"Go", false, program(`package main
 
-import "muster/client/spool"
+import "muster"
 
 func main() {
-	app, err := spool.Start({{q .LicenseKey}}, {{q .VendorKey}}, {{q .Product}}
-{{- with .Version}}, spool.WithVersion({{.}}){{end}})
+	app, err := muster.Start({{q .LicenseKey}}, {{q .VendorKey}}, {{q .Product}}
+{{- with .Version}}, muster.WithVersion({{.}}){{end}})
 	if err != nil {
 		panic(err)
 	}

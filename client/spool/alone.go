@@ -83,7 +83,7 @@ func (s *Spool) enterAlone(o *Options) error {
 	s.alone, s.events.alone = &tally{dir: o.dir(), drawn: o.drawn}, true
 	counts, damage := s.alone.read()
 	if damage != nil && !errors.Is(damage, ErrDamaged) {
-		return fmt.Errorf("spool: %w", damage)
+		return damage
 	}
 	s.damaged(damage)
 	if g := grantIn(o.LicenseKey); g != nil {

@@ -10,7 +10,7 @@ import (
 )
 
 // ErrBadCode means that the activation code is missing or mistyped, or that the portal has no license key for it.
-var ErrBadCode = errors.New("spool: no usable activation code")
+var ErrBadCode = errors.New("no usable activation code")
 
 // BuyerError is a failure under an activation code, in words for the buyer. Its text may have the address of the
 // buyer's page, which is as secret as the code: show it, and do not log it.

@@ -30,7 +30,7 @@ const (
 )
 
 // ErrTaken means that there is no folder for this process.
-var ErrTaken = errors.New("spool: this directory is full of usage for other license servers: connect to them, or give this process a directory of its own")
+var ErrTaken = errors.New("this directory is full of usage for other license servers: connect to them, or give this process a directory of its own")
 
 // choose takes a folder for this process. The caller holds the gate.
 func choose(o *Options) (chosen *folder, damage, err error) {

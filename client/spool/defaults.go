@@ -121,7 +121,7 @@ func withOwnerRemedy(err error, dir string) error {
 }
 
 func noHome(why error) error {
-	return fmt.Errorf("spool: %w (%w): set XDG_STATE_HOME to a directory that this user may write to", ErrNoHome, why)
+	return fmt.Errorf("%w (%w): set XDG_STATE_HOME to a directory that this user may write to", ErrNoHome, why)
 }
 
 var notInName = regexp.MustCompile(`[^A-Za-z0-9]+`)

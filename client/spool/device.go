@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
-	"fmt"
 	"slices"
 
 	"muster/client"
@@ -35,7 +34,7 @@ const (
 )
 
 // ErrCopied means that the directory was used on another machine.
-var ErrCopied = errors.New("spool: this directory was copied or moved from another machine")
+var ErrCopied = errors.New("this directory was copied or moved from another machine")
 
 // device is what the device file holds. It has a copy, so that one damaged file costs no seat [APP-10].
 type device struct {
@@ -214,7 +213,7 @@ func (s *Spool) become(ctx context.Context, refused license.UUID) error {
 	}
 	uuid, err := s.options.dir().nextDevice(ctx, refused)
 	if err != nil {
-		return fmt.Errorf("spool: %w", err)
+		return err
 	}
 	return s.own().client.StartOver(uuid)
 }

@@ -72,7 +72,7 @@ func pause(began time.Time) {
 // replace writes a file beside the folders. The caller holds the gate.
 func (d directory) replace(path, kind string, v any) error {
 	if err := write(d.disk, path, kind, v); err != nil {
-		return fmt.Errorf("spool: %w: %w", client.ErrNotKept, err)
+		return fmt.Errorf("%w: %w", client.ErrNotKept, err)
 	}
 	return nil
 }

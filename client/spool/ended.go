@@ -99,7 +99,7 @@ func (o *Options) endings() *endings {
 func (o *Options) editEndings(edit func(*endings)) error {
 	gate, err := o.dir().gate(context.Background())
 	if err != nil {
-		return fmt.Errorf("spool: %w: %w", client.ErrNotKept, err)
+		return fmt.Errorf("%w: %w", client.ErrNotKept, err)
 	}
 	defer gate.Close()
 	all := o.endings()

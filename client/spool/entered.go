@@ -90,7 +90,7 @@ func writeShared(disk files.Disk, path, kind string, v any) error {
 	in := directory{filepath.Dir(path), disk}
 	gate, err := in.gate(context.Background())
 	if err != nil {
-		return fmt.Errorf("spool: %w: %w", client.ErrNotKept, err)
+		return fmt.Errorf("%w: %w", client.ErrNotKept, err)
 	}
 	defer gate.Close()
 	return in.replace(path, kind, v)

@@ -15,9 +15,9 @@ const version = 1
 
 var (
 	// ErrDamaged means that a file is not as it was written.
-	ErrDamaged = errors.New("spool: damaged")
+	ErrDamaged = errors.New("damaged")
 	// ErrVersion means that a file was written by a later version of this package.
-	ErrVersion = errors.New("spool: written by a later version of this application")
+	ErrVersion = errors.New("written by a later version of this application")
 )
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
@@ -48,7 +48,7 @@ func decode(kind string, b []byte, v any) error {
 	var saysVersion int
 	var saysKind string
 	if _, err := fmt.Sscanf(string(head), "muster spool %d %s", &saysVersion, &saysKind); err != nil {
-		return fmt.Errorf("%w: it is no file of a spool", ErrDamaged)
+		return fmt.Errorf("%w: it is no file of a license directory", ErrDamaged)
 	}
 	switch {
 	case saysVersion != version:

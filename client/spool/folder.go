@@ -26,10 +26,10 @@ import (
 const sheetsMax = 4096
 
 // ErrFull means that so much usage waits that no more is taken.
-var ErrFull = fmt.Errorf("spool: %d sheets of usage wait for the server: connect, and send them", sheetsMax)
+var ErrFull = fmt.Errorf("%d sheets of usage wait for the server: connect, and send them", sheetsMax)
 
 // ErrClosed means that the spool was closed.
-var ErrClosed = errors.New("spool: closed")
+var ErrClosed = errors.New("the license client is closed")
 
 // kept is what the state file holds.
 type kept struct {
@@ -155,7 +155,7 @@ func (f *folder) file(name string) string { return filepath.Join(f.path, name) }
 
 // errOvertaken means that another process has sent from a shared folder meanwhile, as earlier versions do that
 // know no lock for it. Everything is on disk: begin again with that.
-var errOvertaken = errors.New("spool: another process has sent this usage")
+var errOvertaken = errors.New("another process has sent this usage")
 
 // release lets other processes change a shared folder, while this one waits for the server. The caller holds mu.
 func (f *folder) release() {
@@ -322,7 +322,7 @@ func (f *folder) write(name, kind string, v any) error {
 		return nil
 	}
 	if err := f.lock.Check(); err != nil {
-		return fmt.Errorf("spool: %w", err)
+		return err
 	}
 	return write(f.disk, f.file(name), kind, v)
 }
@@ -394,7 +394,7 @@ func (f *folder) add(item uint32, line protocol.Line, limit *client.Credit) erro
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if limit != nil && uint64(line.Count) > f.left(limit) {
-		return fmt.Errorf("spool: %w", client.ErrCredit)
+		return client.ErrCredit
 	}
 	if f.open {
 		last := f.sheets[len(f.sheets)-1]

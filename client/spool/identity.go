@@ -143,7 +143,7 @@ func (o *Options) inherit() error {
 const copiesMax = 1000
 
 // ErrParts means that a directory is used on more machines than it has parts for.
-var ErrParts = fmt.Errorf("spool: this directory was used on %d other machines: give this one a directory of its own", copiesMax)
+var ErrParts = fmt.Errorf("this directory was used on %d other machines: give this one a directory of its own", copiesMax)
 
 // ownPart finds where a copy keeps its files that is to be a device of its own: in the directory
 // itself if that is this machine's, else in a part of it. So the files of the machine that it was

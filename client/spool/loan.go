@@ -52,7 +52,7 @@ func (s *Spool) Borrow(ctx context.Context, until time.Time) (*license.Grant, er
 	}
 	g := s.Grant()
 	if g == nil { // another process has returned it already
-		return nil, fmt.Errorf("spool: %w", client.ErrNoGrant)
+		return nil, client.ErrNoGrant
 	}
 	b := borrower{filepath.Base(s.loanPath()), g.Item, g.ActiveUntil}
 	defer s.restore() // which copies the files of the loan
@@ -100,7 +100,7 @@ func (s *Spool) writeLoan(l loan) error {
 	l.Servers = s.options.key().servers
 	gate, err := s.options.dir().gate(context.Background())
 	if err != nil {
-		return fmt.Errorf("spool: the borrowed seat: %w: %w", client.ErrNotKept, err)
+		return fmt.Errorf("the borrowed seat: %w: %w", client.ErrNotKept, err)
 	}
 	defer gate.Close()
 	return s.options.dir().replace(s.loanPath(), loanKind, &l)

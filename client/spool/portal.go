@@ -36,7 +36,7 @@ type portal string
 func parsePortal(address string) (portal, error) {
 	u, err := url.Parse(address)
 	if err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Host == "" || strings.ContainsAny(address, "?# ") {
-		return "", fmt.Errorf("spool: %w: %.60q", ErrPortal, address)
+		return "", fmt.Errorf("%w: %.60q", ErrPortal, address)
 	}
 	return portal(strings.TrimRight(address, "/")), nil
 }

@@ -116,7 +116,7 @@ func (s *Spool) leaveSeat(ctx context.Context, in *stream, g *license.Grant, now
 	for _, dir := range dirs {
 		gate, err := dir.dir().gate(ctx)
 		if err != nil {
-			return 0, fmt.Errorf("spool: %w", err)
+			return 0, err
 		}
 		defer gate.Close()
 	}

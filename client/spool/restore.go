@@ -18,7 +18,7 @@ import (
 // processes are lost: another process may have sent from them since this one looked.
 
 // ErrDeleted is the problem of a program that has written its state back into a deleted directory.
-var ErrDeleted = errors.New("spool: the directory was deleted")
+var ErrDeleted = errors.New("the directory was deleted")
 
 // deleted is an [ErrDeleted] with its path.
 type deleted string
@@ -71,7 +71,7 @@ func (s *Spool) tryRestore() error {
 		return nil // it was replaced and not deleted: the calls that write say so
 	}
 	if err != nil {
-		return fmt.Errorf("spool: files of %s were deleted, and can't be written again: %w", o.Dir, err)
+		return fmt.Errorf("files of %s were deleted, and can't be written again: %w", o.Dir, err)
 	}
 	if whole {
 		s.report(deleted(o.Dir))

@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"muster"
 	"muster/client"
 	"muster/client/deviceqr"
 	"muster/client/spool"
@@ -28,12 +29,12 @@ import (
 
 // started is an application that leaves everything to the SDK.
 func started(licenseKey, vendorKey string) error {
-	app, err := spool.Start(licenseKey, vendorKey, "Reader", spool.WithVersion(3), spool.WithModules("QR"))
+	app, err := muster.Start(licenseKey, vendorKey, "Reader", muster.WithVersion(3), muster.WithModules("QR"))
 	if err != nil {
 		return err // a text that says what is wrong and what to do
 	}
-	defer app.Close() // sends what waits
-	return work(app.Spool)
+	defer app.Close() // sends the remaining usage
+	return work(app)
 }
 
 // run is an application from its start to its end.
@@ -83,12 +84,12 @@ func run(ctx context.Context, dir, licenseKey string, vendorKey []byte, work fun
 	return err
 }
 
-func work(s *spool.Spool) error {
-	if reason := s.Reason(); reason != nil { // nil while s.Valid()
+func work(app *muster.App) error {
+	if reason := app.Reason(); reason != nil { // nil while app.Valid()
 		return reason
 	}
 	// … scan …
-	return s.Add("QR", 1)
+	return app.Add("QR", 1)
 }
 
 // batch counts in memory, and on disk once a second.
@@ -103,8 +104,8 @@ func batch(s *spool.Spool, codes []string) error {
 }
 
 // show logs events.
-func show(s *spool.Spool) {
-	for event := range s.Events() { // until the spool is closed
+func show(app *muster.App) {
+	for event := range app.Events() { // until app is closed
 		log.Print(event.Kind, ": ", event.Text)
 	}
 }
@@ -113,7 +114,7 @@ func show(s *spool.Spool) {
 func explain(err error) string {
 	var network net.Error
 	switch {
-	case client.CodeOf(err) == protocol.LimitExceeded:
+	case muster.CodeOf(err) == muster.LimitExceeded:
 		return "the license is used up"
 	case errors.As(err, &network): // no server was reached
 		return "no connection to the license server; work goes on while the grant is valid"
@@ -133,18 +134,18 @@ func limitCores(s *spool.Spool) (cores string) {
 }
 
 // travel waits for a seat, and then keeps it for a week.
-func travel(ctx context.Context, s *spool.Spool) error {
+func travel(ctx context.Context, app *muster.App) error {
 	show := func(position int) { log.Print("position ", position, " in the queue") }
-	if _, err := s.WaitForSeat(ctx, client.Wait{For: 10 * time.Minute, Position: show}); err != nil {
+	if _, err := app.WaitForSeat(ctx, muster.Wait{For: 10 * time.Minute, Position: show}); err != nil {
 		return err
 	}
-	_, err := s.Borrow(ctx, time.Now().AddDate(0, 0, 7))
+	_, err := app.Borrow(ctx, time.Now().AddDate(0, 0, 7))
 	return err
 }
 
 // showCode is for a machine without a server.
 func showCode(screen io.Writer) error {
-	code, err := spool.DeviceCode("Reader")
+	code, err := muster.DeviceCode("Reader")
 	if err != nil {
 		return err
 	}
@@ -186,10 +187,9 @@ func TestApplication(t *testing.T) {
 	defer s.Close()
 	dir, key := t.TempDir(), must(s.Ring.List()[0].MarshalText())
 	for range 2 {
-		check(run(context.Background(), dir, s.Key, key, work))
+		check(run(context.Background(), dir, s.Key, key, func(sp *spool.Spool) error { return sp.Add("QR", 1) }))
 	}
 	check(run(context.Background(), dir, s.Key, key, func(sp *spool.Spool) error {
-		go show(sp)
 		return batch(sp, []string{"a", "b", "c", "d", "e"})
 	}))
 	if s.uses(1) != 7 {
@@ -204,6 +204,9 @@ func TestApplication(t *testing.T) {
 		t.Errorf("%d streams, want 2: that of the spool and that of the client", n)
 	}
 	newUser(t)
+	app := must(muster.Start(s.Key, string(key), "Reader"))
+	go show(app)
+	check(app.Close())
 	if check(started(s.Key, string(key))); s.uses(1)+s.uses(2) != 8 { // it takes any charge way
 		t.Errorf("%d and %d scans counted, want 8 together", s.uses(1), s.uses(2))
 	}

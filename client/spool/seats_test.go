@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"muster"
 	"muster/client"
 	"muster/client/spool"
 	"muster/internal/testing/proof"
@@ -151,7 +152,7 @@ func TestOlderServer(t *testing.T) {
 func TestBorrowedOffline(t *testing.T) {
 	s, dir := oneSeat(t), t.TempDir()
 	older, sp := s.open(t, dir, unplugged), s.open(t, dir)
-	check(travel(t.Context(), sp))
+	check(travel(t.Context(), &muster.App{Spool: sp}))
 	end := time.Unix(sp.Grant().ActiveUntil, 0)
 	if at := sp.RenewAt(); at.Before(end.Add(-5*time.Minute)) || !at.Before(end) {
 		t.Errorf("a grant until %v is renewed at %v", end, at)

@@ -83,7 +83,7 @@ func (s *Spool) with(ctx context.Context, call func(*stream) (refusals []error, 
 func (s *Spool) withShared(ctx context.Context, fits func(*folder) fit, call func(*stream) ([]error, error)) (refusals []error, err error) {
 	f, _, err := s.borrow(ctx, fits, true)
 	if err != nil {
-		return nil, fmt.Errorf("spool: %w", err)
+		return nil, err
 	}
 	own, same := s.own(), s.here().fit(f) == fitsWell
 	state, mine := &f.kept.State, own.client.State()
@@ -176,10 +176,10 @@ func (s *Spool) leave(g *license.Grant, line protocol.Line) error {
 		s.mu.Lock()
 		s.aside = aside{}
 		s.mu.Unlock()
-		return fmt.Errorf("spool: %w", client.ErrCredit)
+		return client.ErrCredit
 	}
 	if err != nil {
-		return fmt.Errorf("spool: %w", err)
+		return err
 	}
 	defer f.close()
 	var limit *client.Credit

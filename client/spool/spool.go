@@ -136,7 +136,7 @@ func Open(o Options) (s *Spool, err error) {
 		return nil, err
 	}
 	if err := client.CheckUser(o.User); err != nil {
-		return nil, fmt.Errorf("spool: %w", err)
+		return nil, err
 	}
 	enter := (*Spool).enter
 	if license.IsDeviceLicense(o.LicenseKey) {
@@ -161,10 +161,10 @@ func Open(o Options) (s *Spool, err error) {
 // prepare checks the options, makes the directory, and finds its device.
 func (o *Options) prepare() (damage, err error) {
 	if o.Dir == "" {
-		return nil, errors.New("spool: no directory")
+		return nil, errors.New("the directory is missing: set Options.Dir")
 	}
 	if err := o.Use.Check(); err != nil {
-		return nil, fmt.Errorf("spool: %w", err)
+		return nil, err
 	}
 	if o.Disk == nil {
 		o.Disk = diskOf(o.Dir)
@@ -174,9 +174,9 @@ func (o *Options) prepare() (damage, err error) {
 	dir := o.Dir
 	damage, err = o.identify()
 	if errors.Is(err, syscall.EROFS) {
-		return damage, fmt.Errorf("spool: %w: %s", err, sentences.ReadOnlyRemedy)
+		return damage, fmt.Errorf("%w: %s", err, sentences.ReadOnlyRemedy)
 	} else if err != nil {
-		return damage, withOwnerRemedy(fmt.Errorf("spool: %w", err), dir)
+		return damage, withOwnerRemedy(err, dir)
 	}
 	return damage, nil
 }
@@ -196,7 +196,7 @@ func spoolOf(o Options) *Spool {
 func (s *Spool) open(ctx context.Context, enter func(*Spool, *Options) error) error {
 	gate, err := s.options.dir().gate(ctx)
 	if err != nil {
-		return fmt.Errorf("spool: %w", err)
+		return err
 	}
 	defer gate.Close()
 	return enter(s, &s.options)
@@ -210,7 +210,7 @@ func (s *Spool) enter(o *Options) error {
 		f, err = o.memoryFolder(), nil
 	}
 	if err != nil {
-		return fmt.Errorf("spool: %w", err)
+		return err
 	}
 	if state := &f.kept.State; state.Credit == (client.Credit{}) && o.sharedCredit().Item != 0 {
 		state.Credit = creditElsewhere
@@ -473,13 +473,13 @@ func (s *Spool) add(module string, count uint32) error {
 func checkCount(g *license.Grant, module string, count uint32) (ordinal uint16, err error) {
 	switch {
 	case g == nil:
-		return 0, fmt.Errorf("spool: %w", client.ErrNoGrant)
+		return 0, client.ErrNoGrant
 	case count > protocol.MaxLineCount:
-		return 0, fmt.Errorf("spool: a count of %d: %w", count, client.ErrCount)
+		return 0, fmt.Errorf("a count of %d: %w", count, client.ErrCount)
 	}
 	ordinal, ok := g.ModuleOrdinal(module)
 	if !ok && count > 0 {
-		return 0, fmt.Errorf("spool: %w: %q", client.ErrNoModule, module)
+		return 0, fmt.Errorf("%w: %q", client.ErrNoModule, module)
 	}
 	return ordinal, nil
 }

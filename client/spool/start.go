@@ -141,7 +141,7 @@ func (o *StartOptions) startIn(dir string) (*Spool, error) {
 	return s, nil
 }
 
-var errNoProduct = errors.New("spool: the product is missing: name it as the license does")
+var errNoProduct = errors.New("the product is missing: name it as the license does")
 
 func startOptions(licenseKey, vendorKey, product string, options []Option) (*StartOptions, error) {
 	if product == "" {

@@ -151,7 +151,7 @@ func (t *tally) add(count uint32) error {
 	defer t.mu.Unlock()
 	gate, err := t.dir.gate(context.Background())
 	if err != nil {
-		return fmt.Errorf("spool: %w", err)
+		return err
 	}
 	defer gate.Close()
 	return t.change(func(c *counts) error {
@@ -187,7 +187,7 @@ func (t *tally) change(edit func(*counts) error) error {
 	case errors.Is(err, ErrDamaged):
 		c.Lost = t.client.Now().Unix()
 	case err != nil:
-		return fmt.Errorf("spool: %w", err)
+		return err
 	}
 	t.remember(&c)
 	if edit != nil {
@@ -210,7 +210,7 @@ func (t *tally) change(edit func(*counts) error) error {
 func (t *tally) write(c *counts) error {
 	for _, path := range []string{t.path() + copySuffix, t.path()} { // the copy first, or damage could give uses back
 		if err := write(t.dir.disk, path, tallyName, c); err != nil {
-			return fmt.Errorf("spool: %w", err)
+			return err
 		}
 	}
 	if t.marked == 0 {

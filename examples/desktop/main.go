@@ -15,8 +15,8 @@ import (
 	"strings"
 	"time"
 
+	"muster"
 	"muster/client/deviceqr"
-	"muster/client/spool"
 )
 
 const product = "DBR"
@@ -39,7 +39,7 @@ func main() {
 }
 
 func showCode() {
-	code, err := spool.DeviceCode(product)
+	code, err := muster.DeviceCode(product)
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -51,7 +51,7 @@ func showCode() {
 }
 
 func run(vendorKey, deviceLicense string) {
-	app, err := spool.Start(deviceLicense, vendorKey, product)
+	app, err := muster.Start(deviceLicense, vendorKey, product)
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -61,10 +61,10 @@ func run(vendorKey, deviceLicense string) {
 
 func runByCode(vendorKey, pasted, portal string) {
 	// A program that runs for longer leaves the check-ins to the background work. This one ends at once.
-	manual := func(o *spool.StartOptions) { o.Manual = true }
-	app, err := spool.Start(pasted, vendorKey, product, spool.WithPortal(portal), manual)
+	manual := func(o *muster.StartOptions) { o.Manual = true }
+	app, err := muster.Start(pasted, vendorKey, product, muster.WithPortal(portal), manual)
 	if err != nil {
-		log.Fatal(err) // on spool.ErrBadCode, a real program asks for the code
+		log.Fatal(err) // on muster.ErrBadCode, a real program asks for the code
 	}
 	defer app.Close()
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)

@@ -11,12 +11,12 @@ import (
 	"os"
 	"time"
 
-	"muster/client/spool"
+	"muster"
 )
 
 func main() {
 	// Once per instance. A real function has the vendor key built in.
-	app, err := spool.Start(os.Getenv("LICENSE_KEY"), os.Getenv("VENDOR_KEY"), "Reader", spool.WithVersion(3))
+	app, err := muster.Start(os.Getenv("LICENSE_KEY"), os.Getenv("VENDOR_KEY"), "Reader", muster.WithVersion(3))
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -30,7 +30,7 @@ func main() {
 	}
 }
 
-func handle(ctx context.Context, app *spool.App) error {
+func handle(ctx context.Context, app *muster.App) error {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second) // less than the function's timeout
 	defer cancel()
 	if !app.Valid() { // the grant can end while the process is frozen

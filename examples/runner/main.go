@@ -18,7 +18,7 @@ import (
 	"syscall"
 	"time"
 
-	"muster/client/spool"
+	"muster"
 )
 
 // exitNoSeat is EX_TEMPFAIL of sysexits.h: the job may be tried again.
@@ -43,10 +43,10 @@ func main() {
 func run(command []string) int {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	app, err := spool.Start(os.Getenv("LICENSE_KEY"), os.Getenv("VENDOR_KEY"), *product,
-		spool.WithVersion(uint32(*version)),
-		spool.WithWaitForSeat(*wait, func(position int) { log.Printf("position %d in the queue", position) }),
-		func(o *spool.StartOptions) { o.Dir, o.Context = *dir, ctx })
+	app, err := muster.Start(os.Getenv("LICENSE_KEY"), os.Getenv("VENDOR_KEY"), *product,
+		muster.WithVersion(uint32(*version)),
+		muster.WithWaitForSeat(*wait, func(position int) { log.Printf("position %d in the queue", position) }),
+		func(o *muster.StartOptions) { o.Dir, o.Context = *dir, ctx })
 	if err != nil {
 		log.Print(err)
 		return exitNoSeat
@@ -57,7 +57,7 @@ func run(command []string) int {
 }
 
 // release gives the seat to the next job at once, also after a signal.
-func release(app *spool.App) {
+func release(app *muster.App) {
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
 	if err := app.Release(ctx); err != nil {
@@ -66,7 +66,7 @@ func release(app *spool.App) {
 }
 
 // runJob runs a command for as long as the license allows it.
-func runJob(ctx context.Context, app *spool.App, command []string) error {
+func runJob(ctx context.Context, app *muster.App, command []string) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	if err := use(app); err != nil {
@@ -93,7 +93,7 @@ func runJob(ctx context.Context, app *spool.App, command []string) error {
 }
 
 // use counts that the seat is in use. Concurrent items need that once in each slot of 3 minutes.
-func use(app *spool.App) error {
+func use(app *muster.App) error {
 	if reason := app.Reason(); reason != nil {
 		return reason
 	}

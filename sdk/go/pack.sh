@@ -5,13 +5,14 @@ go=${GO:-go}
 module=$(cd "$2" && pwd)/muster-go-$1
 cd "$(dirname "$0")/../.."
 own='{{with .Module}}{{if .Main}}{{$.ImportPath}}{{end}}{{end}}'
-public="./client/spool ./client/deviceqr"
+public=". ./client/deviceqr"
 packages=$(for system in linux darwin windows; do GOOS=$system $go list -deps -f "$own" $public; done | sort -u)
 for package in $packages; do
+  [ "$package" != muster ] || continue
   mkdir -p "$module/${package#muster/}"
   find "${package#muster/}" -maxdepth 1 -type f ! -name '*_test.go' -exec cp -t "$module/${package#muster/}" {} +
 done
-cp go.mod go.sum LICENSE.txt "$module/"
+cp muster.go go.mod go.sum LICENSE.txt "$module/"
 $go -C "$module" mod tidy # leaves out what only the server needs
 deploy/archive.sh "$module"
 rm -r "$module"

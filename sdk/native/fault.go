@@ -166,7 +166,7 @@ var ownRemedies = strings.NewReplacer(
 	": check in first", "", ": connect, and send it", "", ": connect, and send them", "",
 	"; copy it again as a whole", "", "; try again later", "", "; check in later", "",
 	": have the operator set it right", "", ": connect to them, or give this process a directory of its own", "",
-	"; copy the license key or the device license again as a whole", "", "spool: ", "",
+	"; copy the license key or the device license again as a whole", "",
 )
 
 // withoutRemedy keeps a fault from saying its remedy twice.
@@ -175,7 +175,7 @@ func withoutRemedy(text string) string { return ownRemedies.Replace(text) }
 // plain is an error's text without the name of the package that made it.
 func plain(err error) string {
 	text := err.Error()
-	for _, head := range []string{"spool: ", "client: ", "license server: "} {
+	for _, head := range []string{"client: ", "license server: "} {
 		text = strings.TrimPrefix(text, head)
 	}
 	return printable(text)

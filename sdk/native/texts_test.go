@@ -1,7 +1,6 @@
 package native
 
 import (
-	"fmt"
 	"strings"
 	"testing"
 
@@ -19,7 +18,7 @@ func TestRemedyIsSaidOnce(t *testing.T) {
 		client.ErrServerBusy: "later", client.ErrCrowded: "later", client.ErrServerClock: "operator", badKey: "copy",
 		noKey: "copy",
 	} {
-		if text := Explain(fmt.Errorf("spool: %w", err)).Error(); strings.Count(text, twice) != 1 {
+		if text := Explain(err).Error(); strings.Count(text, twice) != 1 {
 			t.Errorf("%q, want %q once", text, twice)
 		}
 	}

@@ -5,14 +5,17 @@
 #   apidiff.sh write TREE INTO  writes what the packages of a source tree export
 set -euo pipefail
 apidiff=golang.org/x/exp/cmd/apidiff@v0.0.0-20261211212107-2c960c75c82f
-packages="client client/spool client/deviceqr license"
+packages=". client client/spool client/deviceqr license"
 here=$(cd "$(dirname "$0")" && pwd)
+
+# file_of PACKAGE: the name of the file with its exports.
+file_of() { echo "${1/#./muster}.api" | tr / -; }
 
 if [ "${1-}" = write ]; then
   cd "$2"
   for package in $packages; do
-    [ -d "$package" ] || continue
-    go run "$apidiff" -w "$3/${package//\//-}.api" "./$package"
+    compgen -G "$package/*.go" >/dev/null || continue
+    go run "$apidiff" -w "$3/$(file_of "$package")" "./$package"
   done
   exit
 fi
@@ -21,8 +24,8 @@ cd "$here/../../.."
 failed=
 for surface in "$here"/testdata/[0-9]*/surface; do
   for package in $packages; do
-    [ -f "$surface/${package//\//-}.api" ] || continue # that release did not have it
-    changes=$(go run "$apidiff" -incompatible "$surface/${package//\//-}.api" "./$package")
+    [ -f "$surface/$(file_of "$package")" ] || continue # that release did not have it
+    changes=$(go run "$apidiff" -incompatible "$surface/$(file_of "$package")" "./$package")
     # license.Today moves on with each release, as its comment says.
     if gone=$(grep '^- ' <<<"$changes" | grep -v '^- Today: value changed' | grep -vxFf "$surface/accepted"); then
       echo "package $package breaks programs that were written for $(basename "$(dirname "$surface")"):"

@@ -20,7 +20,7 @@ import (
 const listPath = "internal/testing/released/publicnames/names.txt"
 
 // public are the packages that docs/sdk/go.md promises to keep.
-var public = []string{"./client", "./client/spool", "./client/deviceqr", "./license"}
+var public = []string{".", "./client", "./client/spool", "./client/deviceqr", "./license"}
 
 func main() {
 	update := flag.Bool("update", false, "write the list")
