@@ -20,7 +20,7 @@ func TestNamesakes(t *testing.T) {
 		{"maria@example.org", "", false, 200, "customers/C000001"},
 		{"Maria Rossi", "", false, 200, "customers/C000001"},
 		{"Maria Rossi", "m.rossi@other.example", false, 422, `name="namesake"`},
-		{"Maria Rossi (C000001)", "m.rossi@other.example", false, 422, "does not have this mail address"},
+		{"Maria Rossi (C000001)", "m.rossi@other.example", false, 422, "does not have this email address"},
 		{"Maria Rossi", "m.rossi@other.example", true, 200, "customers/C000002"},
 		{"Maria Rossi", "m.rossi@other.example", false, 200, "customers/C000002"},
 		{"Maria Rossi", "", false, 422, "More than one customer"},

@@ -64,7 +64,7 @@ func TestStaffImport(t *testing.T) {
 	b.Holds(`document.querySelector("[name=seen]").value.includes("noMail=yes")`)
 	b.Check("unpaid orders")
 	b.Click("#import")
-	b.Sees("1 row is imported. 1 unpaid or refunded row is not sold. No mail will go out.")
+	b.Sees("1 row is imported. 1 unpaid or refunded row is not sold. No email will go out.")
 
 	b.Open("new-entitlement")
 	b.Fill("#new-customer", "Röntgen AG")
@@ -72,7 +72,7 @@ func TestStaffImport(t *testing.T) {
 	b.Fill("#new-quota", "1")
 	b.Expect("422", func() {
 		b.Click("form[action=entitlements] button.btn-primary")
-		b.Sees("has this name, but not this mail address")
+		b.Sees("has this name, but not this email address")
 	})
 	b.Check("namesake")
 	shoot(b, "staff-namesake", 1280)

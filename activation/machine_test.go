@@ -40,7 +40,7 @@ func TestMachineTick(t *testing.T) {
 	v.sends("catalog/templates", 200, with("catalog", "catalog/templates", "name", "site", "product", "DBR", "chargeWay", "domain", "terms", "ItemId: site\nDomains: example.com", "quota", "1")...)
 	for name, want := range map[string]string{"tick": "bound", "none": "any", "site": ""} {
 		if got := item(name)["Machine"]; got != want {
-			t.Errorf("the article %s has Machine %q, want %q", name, got, want)
+			t.Errorf("the template %s has Machine %q, want %q", name, got, want)
 		}
 		before := item(name)
 		v.sends("catalog/templates/"+name, 200, v.filled("catalog?template="+name, "catalog/templates/"+name)...)
@@ -59,7 +59,7 @@ func TestMachineTick(t *testing.T) {
 		b.call("GET", "entitlements?limit=1", "", &list)
 		return list.Entitlements[0].Items[0], page
 	}
-	const needs = "Servers need muster 0.3.0-pre2 or newer, because of Machine: bound of item"
+	const needs = "0.3.0" // the first release with the term, which no page names
 	for _, c := range []struct {
 		article, tick, want string
 	}{{"reader-pro", "bound", "bound"}, {"reader-pro", "any", ""}, {"tick", "bound", "bound"}, {"tick", "any", ""}, {"none", "any", ""}, {"none", "bound", "bound"}} {
@@ -67,7 +67,7 @@ func TestMachineTick(t *testing.T) {
 		if ticked := slices.Contains(form, "bound"); ticked != (c.article == "tick") {
 			t.Errorf("%s: at first the tick is %v", c.article, ticked)
 		}
-		if sold, page := sell(c.article, "machine", c.tick); sold["Machine"] != c.want || strings.Contains(page, needs) != (c.want != "") {
+		if sold, page := sell(c.article, "machine", c.tick); sold["Machine"] != c.want || strings.Contains(page, needs) {
 			t.Errorf("%s sold with the tick %s: %v\n%s", c.article, c.tick, sold, page)
 		}
 	}
@@ -86,26 +86,31 @@ func TestMachineTick(t *testing.T) {
 	}
 }
 
-// Staff and customers see which server a license needs, before and after a change.
+// Staff and customers see which server a license needs, before and after a change, unless all since 1.0 will do.
 func TestNeedsInPortals(t *testing.T) {
 	b := newBed(t)
 	v := b.owner()
 	e := b.sold("Acme")
 	path := "entitlements/" + e.License
 	b.call("PATCH", path, `{"terms": {"Machine": "any"}}`, nil)
-	if page := v.sends(path, 200, "terms", "Machine: bound"); !strings.Contains(page, "Servers need muster 0.3.0-pre2 or newer") {
+	const newer = "Machine: bound\nMachinesPerUser: 2"
+	if page := v.sends(path, 200, "terms", newer); !strings.Contains(page, "Servers need muster 1.0.0 or newer") {
 		t.Errorf("the preview:\n%s", page)
 	}
-	if page := v.sends(path, 200, "quota", "30"); !strings.Contains(page, "The customer’s server then needs muster 0.3.0-pre2 or newer.") {
+	if page := v.sends(path, 200, "quota", "30"); !strings.Contains(page, "Machine: bound") || strings.Contains(page, "0.3.0") {
 		t.Errorf("the offer in a preview:\n%s", page)
 	}
-	const sentence = "Your server needs muster 0.3.0-pre2 or newer."
+	const sentence = "Your server needs muster 1.0.0 or newer."
 	v.opens(e.Link)
 	if page := v.opens(b.CustomerURL + "licenses/" + e.License); strings.Contains(page, "Your server needs") {
 		t.Error("a license that all servers read asks for a new one")
 	}
 	v.sends(path, 200, "terms", "Machine: bound", "seen", "yes")
 	b.call("POST", path+"/activation", `{"servers": "`+one+`"}`, nil)
+	if page := v.opens(b.CustomerURL + "licenses/" + e.License); strings.Contains(page, "0.3.0") {
+		t.Errorf("the customer's page names a release before 1.0:\n%s", page)
+	}
+	v.sends(path, 200, "terms", newer, "seen", "yes")
 	for _, at := range []string{"", "/print"} {
 		if page := v.opens(b.CustomerURL + "licenses/" + e.License + at); !strings.Contains(page, sentence) {
 			t.Errorf("the customer's page %q:\n%s", at, page)
@@ -142,7 +147,7 @@ func TestTickOfDefault(t *testing.T) {
 	b.call("PUT", "templates/old", `{"defaults": ["machine-bound"], "days": 365,
 		"items": [{"ItemId": "a", "Product": "DBR", "ChargeWay": "device-yearly", "Quota": "5"}]}`, nil)
 	if form := v.filled("catalog?template=old", "catalog/templates/old"); !slices.Contains(form, "bound") {
-		t.Errorf("the article's form is %v, want the tick", form)
+		t.Errorf("the template's form is %v, want the tick", form)
 	}
 	for tick, want := range map[string]string{"bound": "bound", "any": ""} {
 		form := v.filled("new-entitlement?template=old", "entitlements")

@@ -129,7 +129,7 @@ func TestStaffTour(t *testing.T) { // [VEND-1] [VEND-6]
 	shoot(b, "staff-article-phone", 390)
 	b.Do(chromedp.Evaluate[chromedp.Void](`document.querySelector("#template-model").value = "trial"`))
 	b.Click("form[action='catalog/templates'] button")
-	b.Sees("The article is saved.")
+	b.Sees("The template is saved.")
 	b.Sees("30 days")
 
 	b.Open("new-entitlement")
@@ -169,12 +169,12 @@ func TestStaffTour(t *testing.T) { // [VEND-1] [VEND-6]
 	shoot(b, "staff-mail-text", 1280)
 	b.Fill("[id='text-license.issued-subject']", "Neue Lizenzdatei {license}")
 	b.Click("form[action*='license.issued?'] button")
-	b.Sees("your words")
-	b.Check("mail texts")
+	b.Sees("customized")
+	b.Check("email texts")
 	b.Unfold("details:has(form[action*='license.issued?'])")
 	shoot(b, "staff-mail-text-own", 1280)
 	b.Click("form[action*='license.issued/reset'] button")
-	b.Sees("Mails have the original text again.")
+	b.Sees("The original text is restored.")
 }
 
 // No page of the staff has a serious fault for those who can't see or use a mouse, light and

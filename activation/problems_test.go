@@ -32,7 +32,7 @@ func TestLastingProblem(t *testing.T) { // [ACT-3]
 		proof.Until(t, "the staff is told", func() bool {
 			var messages json.RawMessage
 			b.call("GET", "messages", "", &messages)
-			return want == 0 || strings.Contains(string(messages), "links in mails will not work")
+			return want == 0 || strings.Contains(string(messages), "links in emails will not work")
 		})
 		for _, text := range summary.Problems { // so the next start sends nothing
 			err = b.store.Read(t.Context(), func(tx *store.Tx) error {

@@ -44,8 +44,8 @@ func TestQuotaOfEachItem(t *testing.T) {
 	if page := v.sends("entitlements", 422, append(order, "quota", "50")...); !strings.Contains(page, "Barcode Reader (seats) and Barcode Reader (scans)") || !strings.Contains(page, `value="300"`) {
 		t.Errorf("one quantity for all items:\n%s", page)
 	}
-	if page := v.sends("entitlements", 422, append(order, "quotasOf", "reader-pro", "quota", "7")...); !strings.Contains(page, "another article") || !strings.Contains(page, `value="300"`) {
-		t.Errorf("the quantity of another article:\n%s", page)
+	if page := v.sends("entitlements", 422, append(order, "quotasOf", "reader-pro", "quota", "7")...); !strings.Contains(page, "another template") || !strings.Contains(page, `value="300"`) {
+		t.Errorf("the quantity of another template:\n%s", page)
 	}
 	v.sends("entitlements", 200, append(order, "quotasOf", "demo", "quota-seats", "50", "quota-scans", "")...)
 	e := b.newest()

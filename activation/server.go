@@ -356,11 +356,11 @@ func (s *Server) listen() error {
 func (s *Server) customerURL() string {
 	text := s.config.wholeURL()
 	if !strings.Contains(s.config.URL, "://") {
-		s.config.Log.Warn("the customers' address (--url) has no scheme: links in mails begin with https://", "url", text)
+		s.config.Log.Warn("the customers' address (--url) has no scheme: links in emails begin with https://", "url", text)
 	}
 	if u, err := url.Parse(text); err != nil || u.Host == "" || u.RawQuery != "" || u.Fragment != "" {
 		p := problems.Lasting{
-			Kind: problems.Setting, Subject: "url", Urgent: true, Text: "links in mails will not work",
+			Kind: problems.Setting, Subject: "url", Urgent: true, Text: "links in emails will not work",
 			Advice: "give the customers' address (--url) as https://activate.example.com",
 		}
 		s.config.Log.Warn(p.String(), "url", text)

@@ -203,7 +203,7 @@ func TestTasksWithLicenses(t *testing.T) {
 func TestTasksWithSettings(t *testing.T) {
 	proof.Long(t)
 	p := staffOf(t, newBed(t))
-	p.task("an article with two items", 8, func() {
+	p.task("a template with two items", 8, func() {
 		p.visit("catalog")
 		p.click("#new-template")
 		p.Fill("#template-name", "Reader Bundle")
@@ -215,7 +215,7 @@ func TestTasksWithSettings(t *testing.T) {
 		p.click("form[action='catalog/templates'] button")
 		p.Sees("Barcode Reader for 50,000 scans")
 	})
-	p.task("change a mail text", 4, func() {
+	p.task("change an email text", 4, func() {
 		p.visit("settings")
 		p.visit("messages")
 		p.click("details:has(form[action*='license.expiring?']) > summary")

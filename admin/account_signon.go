@@ -109,7 +109,7 @@ func (a *signOnAPI) inForce(r *http.Request) (*signon.Settings, error) {
 func (a *signOnAPI) warnOfMail(ctx context.Context) error {
 	list, err := a.provided.All(ctx)
 	if err == nil && len(list) > 0 && list[0].V.GroupsClaim == signon.MailClaim {
-		a.Log.Warn("single sign-on takes mail addresses as groups, and refuses those that the provider has not verified: if people can't log in, have the provider send the claim email_verified, or take another claim with \"muster sign-on set --groups-claim\"",
+		a.Log.Warn("single sign-on takes email addresses as groups, and refuses those that the provider has not verified: if people can't log in, have the provider send the claim email_verified, or take another claim with \"muster sign-on set --groups-claim\"",
 			"provider", list[0].V.Issuer)
 	}
 	return err

@@ -69,10 +69,10 @@ type Alerts struct {
 	Evaluated  time.Time         `json:"evaluated,omitzero"`
 	Met        []MetThreshold    `json:"met"`               // the thresholds that are reached
 	Thresholds alerts.Thresholds `json:"thresholds"`        // the values at which alerts are sent
-	Mail       *AlertMail        `json:"mail,omitempty"`    // how mails are sent; missing if they are off
+	Mail       *AlertMail        `json:"mail,omitempty"`    // how emails are sent; missing if they are off
 	Webhook    *AlertWebhook     `json:"webhook,omitempty"` // where webhooks go; missing if they are off
 	Portal     string            `json:"portal"`            // where links in messages lead
-	Monthly    MonthlyReport     `json:"monthly"`           // whether a report is mailed each month
+	Monthly    MonthlyReport     `json:"monthly"`           // whether a report is emailed each month
 }
 
 // MetThreshold is a threshold that is met and was told, or would have been if
@@ -113,7 +113,7 @@ type AlertMail struct {
 	Port  int              `json:"port"`  // the TCP port of the SMTP server
 	TLS   outbound.TLSMode `json:"tls"`   // how the connection is encrypted
 	Trust outbound.Trust   `json:"trust"` // which TLS certificate of the other side is accepted
-	From  string           `json:"from"`  // the sender's mail address
+	From  string           `json:"from"`  // the sender's email address
 	To    string           `json:"to"`    // the recipients' addresses, separated by ";"
 	CC    string           `json:"cc"`    // the addresses that get a copy, separated by ";"
 	BCC   string           `json:"bcc"`   // the addresses that get a blind copy, separated by ";"
@@ -130,7 +130,7 @@ type NewAlertMail struct {
 	Port  int              `json:"port,omitempty"` // the TCP port; default: 587 for starttls, 465 for tls, 25 for none
 	TLS   outbound.TLSMode `json:"tls,omitempty"`  // how the connection is encrypted; default: starttls
 	Trust outbound.Trust   `json:"trust,omitzero"` // which TLS certificate of the other side is accepted
-	From  string           `json:"from"`           // the sender's mail address
+	From  string           `json:"from"`           // the sender's email address
 	To    string           `json:"to"`             // the recipients' addresses, separated by ";"
 	CC    string           `json:"cc,omitempty"`   // the addresses that get a copy, separated by ";"
 	BCC   string           `json:"bcc,omitempty"`  // the addresses that get a blind copy, separated by ";"
@@ -149,7 +149,7 @@ type AlertWebhook struct {
 	URLSet    time.Time      `json:"urlSet,omitzero"`    // when the address was set
 	Trust     outbound.Trust `json:"trust"`              // which TLS certificate of the other side is accepted
 	SecretSet time.Time      `json:"secretSet,omitzero"` // when the signing secret was set
-	Audit     bool           `json:"audit,omitempty"`    // it gets the entries of the audit too
+	Audit     bool           `json:"audit,omitempty"`    // it gets the entries of the audit log too
 }
 
 // NewAlertWebhook sets where webhooks go. Without a secret the one that is there stays,
@@ -159,7 +159,7 @@ type NewAlertWebhook struct {
 	Trust outbound.Trust `json:"trust,omitzero"` // which TLS certificate of the other side is accepted
 	// At least 16 characters that sign the messages; default: the stored secret.
 	Secret *string `json:"secret,omitempty"`
-	Audit  bool    `json:"audit,omitempty"` // send the entries of the audit too
+	Audit  bool    `json:"audit,omitempty"` // send the entries of the audit log too
 }
 
 // AlertPortal is the address of the portal; "" for the server's own.
@@ -177,7 +177,7 @@ type alertSettings struct {
 	SecretSet   int64              `json:"secretSet,omitempty"`
 	Audit       bool               `json:"audit,omitempty"` // to the webhook
 	Portal      string             `json:"portal,omitempty"`
-	Monthly     bool               `json:"monthly,omitempty"`  // the report of each month goes out by mail
+	Monthly     bool               `json:"monthly,omitempty"`  // the report of each month goes out by email
 	Reported    string             `json:"reported,omitempty"` // the newest that did, such as 2026-11
 }
 

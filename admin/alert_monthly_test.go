@@ -30,7 +30,7 @@ func TestMonthlyReport(t *testing.T) {
 	}
 	b.call(localToken, "PUT", "/api/v1/alerts/monthly", jsonBody(`{"mail": true}`), ok, nil)
 	if mails := run(); len(mails) != 1 || !strings.Contains(mails[0], "Subject: muster: report for November 2026") || !strings.Contains(mails[0], "DBR (1001/scan): 40 scans used, of a quota of 100 scans") {
-		t.Errorf("%d mails: %s", len(mails), mails)
+		t.Errorf("%d emails: %s", len(mails), mails)
 	}
 	b.restarted()
 	if mails := run(); len(mails) != 0 {
@@ -41,6 +41,6 @@ func TestMonthlyReport(t *testing.T) {
 	}
 	b.Time = time.Date(2027, 1, 1, 0, 1, 0, 0, time.UTC)
 	if mails := run(); len(mails) != 1 || !strings.Contains(mails[0], "report for December 2026") {
-		t.Errorf("%d mails: %s", len(mails), mails)
+		t.Errorf("%d emails: %s", len(mails), mails)
 	}
 }

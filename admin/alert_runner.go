@@ -131,7 +131,7 @@ var (
 		Advice: "the server tries again by itself; if it lasts, report it with the log",
 	}
 	auditFeedFails = problems.Lasting{
-		Kind: problems.Alerts, Subject: "audit", Page: "alerts", Text: "the audit does not reach the webhook",
+		Kind: problems.Alerts, Subject: "audit", Page: "alerts", Text: "the audit log does not reach the webhook",
 		Advice: `"muster alerts test" shows the reason; the server tries again by itself`,
 	}
 )
@@ -214,13 +214,13 @@ func (l *alerting) portalURL(s *alertSettings) string {
 
 // MonthlyReport says whether the report of each month goes out by mail.
 type MonthlyReport struct {
-	Mail bool `json:"mail"` // send the report of each month by mail
+	Mail bool `json:"mail"` // send the report of each month by email
 }
 
 func (a *alertAPI) setMonthly(r *http.Request, in MonthlyReport) (MonthlyReport, error) {
 	_, err := a.editAlerts(r, "alerts.monthly", func(s *alertSettings, _ int64) error {
 		if in.Mail && s.Mail == nil {
-			return web.RefuseField(http.StatusConflict, "no-mail", "mail", "no mail server is set: reports go to those who get alerts by mail")
+			return web.RefuseField(http.StatusConflict, "no-mail", "mail", "no mail server is set: reports go to those who get alerts by email")
 		}
 		s.Monthly = in.Mail
 		return nil
@@ -390,7 +390,7 @@ func (f *auditFeeder) note(ctx context.Context, last uint64, sent error) error {
 	f.Problems.Add(auditFeedFails)
 	if f.pause == 0 {
 		f.notices.Tell(slog.LevelWarn, "audit feed", 1,
-			"entries of the audit did not reach the webhook; they are tried again", "error", sent)
+			"entries of the audit log did not reach the webhook; they are tried again", "error", sent)
 	}
 	f.pause = min(max(2*f.pause, alertsPoll), feedRetryMax)
 	f.next = f.now() + int64(f.pause/time.Second)

@@ -433,7 +433,7 @@ func TestWebhookShowsNoSecrets(t *testing.T) {
 	}
 
 	if e := b.auditPage("?limit=1").Entries[0]; e.What != "alerts.webhook-url" || e.Who != "local" {
-		t.Errorf("who read the address is not in the audit, but %+v", e)
+		t.Errorf("who read the address is not in the audit log, but %+v", e)
 	}
 	var shown Alerts
 	b.call(read, "GET", "/api/v1/alerts", noBody, ok, &shown)

@@ -33,7 +33,7 @@ func (a *auditAPI) routes() []route {
 			Summary: "Show who changed what, newest first"},
 		{Method: "GET", Path: "/api/v1/audit/export", Needs: access.ScopeRead,
 			Handler: rest.Plain(a.exportAudit, jsonLines),
-			Summary: "Export the audit as it was written, oldest first, one entry per line"},
+			Summary: "Export the audit log as it was written, oldest first, one entry per line"},
 	}
 }
 

@@ -92,7 +92,7 @@ func TestAudit(t *testing.T) { // [OPS-1]
 		}
 	}
 	if bytes.Contains(b.export(), []byte("of devices")) {
-		t.Error("a password is in the audit")
+		t.Error("a password is in the audit log")
 	}
 	if first := b.auditPage("?limit=1&before=2").Entries[0]; first.What != "license-file.import" || first.Target != "1001" || !strings.Contains(string(first.After), project) {
 		t.Errorf("first entry %+v", first)

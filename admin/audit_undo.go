@@ -31,7 +31,7 @@ func (a *undoAPI) routes() []route {
 	return []route{
 		{Method: "POST", Path: "/api/v1/audit/{number}/undo", Needs: access.ScopeWrite,
 			Handler: rest.Plain(a.undo, chain.Entry{}),
-			Summary: "Undo a change that is in the audit; the answer is its entry"},
+			Summary: "Undo a change that is in the audit log; the answer is its entry"},
 	}
 }
 
@@ -39,25 +39,25 @@ func (a *undoAPI) routes() []route {
 func (a *undoAPI) undo(w http.ResponseWriter, r *http.Request) error {
 	number, err := strconv.ParseUint(r.PathValue("number"), 10, 64)
 	if err != nil {
-		return web.NotFound("no entry %q: entries of the audit are named by their numbers", r.PathValue("number"))
+		return web.NotFound("no entry %q: entries of the audit log are named by their numbers", r.PathValue("number"))
 	}
 	entry, err := a.audit.Entry(r.Context(), number)
 	if err != nil {
 		return err
 	}
 	if entry == nil {
-		return web.NotFound("there is no entry %d in the audit, or it is not kept any more", number)
+		return web.NotFound("there is no entry %d in the audit log, or it is not kept any more", number)
 	}
 	back := opposite(entry)
 	if back == nil {
-		return web.Refuse(http.StatusConflict, "not-undoable", "entry %d (%s) can't be undone: the audit does not have all that it takes", number, entry.What)
+		return web.Refuse(http.StatusConflict, "not-undoable", "entry %d (%s) can't be undone: the audit log does not have all that it takes", number, entry.What)
 	}
 	changedBy, err := a.audit.Later(r.Context(), []chain.Entry{*entry}, sameFields)
 	if err != nil {
 		return err
 	}
 	if later := changedBy[number]; later != nil {
-		return web.Refuse(http.StatusConflict, "changed-meanwhile", "%s was changed again by %s, see entry %d: undo that first, or make the change by hand", entry.Target, later.Who, later.Number)
+		return web.Refuse(http.StatusConflict, "changed-meanwhile", "%s was changed again by %s, see entry %d: undo that first, or make the change manually", entry.Target, later.Who, later.Number)
 	}
 	state, err := a.leftAs(entry)
 	if err != nil {
@@ -110,7 +110,7 @@ func (a *undoAPI) leftAs(e *chain.Entry) (state string, err error) {
 	decode(e.After, &left)
 	for _, field := range fieldsOf(e) {
 		if !bytes.Equal(is[field], left[field]) {
-			return "", web.Refuse(http.StatusConflict, "changed-meanwhile", "the field %s of %s is not any more as entry %d left it: make the change by hand", field, e.Target, e.Number)
+			return "", web.Refuse(http.StatusConflict, "changed-meanwhile", "the field %s of %s is not any more as entry %d left it: make the change manually", field, e.Target, e.Number)
 		}
 	}
 	return projectTag(p), nil

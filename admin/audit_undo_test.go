@@ -73,9 +73,9 @@ func TestUndo(t *testing.T) { // [OPS-1]
 // A new setting of a project needs a case in projectBefore, or a reason here.
 func TestEachSettingOfAProjectCanBeUndone(t *testing.T) {
 	final := map[string]string{
-		"password": "the audit keeps no secret", "passwordGraceSeconds": "it belongs to the password",
+		"password": "the audit log keeps no secret", "passwordGraceSeconds": "it belongs to the password",
 		"deviceLabels": "deleted labels are gone", "default": "it changes another project too",
-		"allowDevice": "the audit has it as allow", "defaultOrder": "the audit has it with items",
+		"allowDevice": "the audit log has it as allow", "defaultOrder": "the audit log has it with items",
 		"receipt": "the activation server sets it",
 	}
 	for field := range reflect.TypeFor[ProjectChange]().Fields() {

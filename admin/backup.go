@@ -169,6 +169,6 @@ func (a *backupAPI) recordBackup(r *http.Request) error {
 	if at := a.Cluster.AsOf(); at.IsZero() || a.Now()-at.UnixNano() < int64(electionTime) {
 		return noLeader()
 	}
-	a.Log.Warn("a backup is sent without an entry in the audit, since this node sees no leader", "by", callerName(r))
+	a.Log.Warn("a backup is sent without an entry in the audit log, since this node sees no leader", "by", callerName(r))
 	return nil
 }

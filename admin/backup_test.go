@@ -39,7 +39,7 @@ func TestScheduledBackups(t *testing.T) { // [OPS-5]
 		}
 	}
 	if e := b.auditPage("?limit=1").Entries[0]; e.Who != "schedule" || e.What != "server.backup" {
-		t.Errorf("the audit has %+v", e)
+		t.Errorf("the audit log has %+v", e)
 	}
 
 	b.admin.Backups.Room = func() error { return errors.New("the disk is full") }

@@ -58,7 +58,7 @@ func (a *deviceAPI) routes() []route {
 			Handler: rest.Reads(a.rejectUse),
 			Summary: "Reject a device's counted usage in a period; it no longer counts against the quota"},
 		{Method: "POST", Path: "/api/v1/devices/{uuid}/free-seat", Needs: access.ScopeWrite,
-			Handler: rest.JSON(a.freeSeat), Summary: "Free a seat by hand"},
+			Handler: rest.JSON(a.freeSeat), Summary: "Free a seat manually"},
 	}
 }
 

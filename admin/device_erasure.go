@@ -22,7 +22,7 @@ type erasureAPI struct{ *shared }
 func (a *erasureAPI) routes() []route {
 	return []route{
 		{Method: "POST", Path: "/api/v1/projects/{id}/erase", Needs: access.ScopeWrite, Handler: rest.JSON(a.erase),
-			Summary: "Permanently erase a project's name, allow list and device labels, also in the audit"},
+			Summary: "Permanently erase a project's name, allow list and device labels, also in the audit log"},
 		{Method: "GET", Path: "/api/v1/erasures", Needs: access.ScopeRead, Handler: rest.Gives(a.list),
 			Summary: "List the erased projects, and whether this node's files still have their names"},
 	}

@@ -129,7 +129,7 @@ func TestSecondOrderForUses(t *testing.T) { // [ALONE-4]
 		}
 	}
 	if n := strings.Count(string(b.export()), `"device.license"`); n != 3 {
-		t.Errorf("the audit has %d device licenses, want 3", n)
+		t.Errorf("the audit log has %d device licenses, want 3", n)
 	}
 }
 

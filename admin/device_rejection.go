@@ -18,7 +18,7 @@ type UseToReject struct {
 	From    time.Time      `json:"from"`              // reject the reports that arrived from this time on
 	To      time.Time      `json:"to,omitzero"`       // reject the reports that arrived before this time; default: now
 	Item    string         `json:"item,omitempty"`    // LicenseId/ItemId; left out: all items
-	Reason  string         `json:"reason,omitempty"`  // why they are rejected, for the audit
+	Reason  string         `json:"reason,omitempty"`  // why they are rejected, for the audit log
 	Reports []ChosenReport `json:"reports,omitempty"` // reject only these reports of that time; default: all
 	DryRun  bool           `json:"dryRun,omitempty"`  // true changes nothing, and only gives the answer
 }

@@ -161,7 +161,7 @@ func TestOwnLabel(t *testing.T) {
 	allow(false)
 	show(kept, "")
 	if log := string(b.export()); strings.Contains(log, "gate-3") || !strings.Contains(log, "deviceLabels") {
-		t.Errorf("the audit has the label, or not that labels were allowed:\n%s", log)
+		t.Errorf("the audit log has the label, or not that labels were allowed:\n%s", log)
 	}
 }
 

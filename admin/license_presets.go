@@ -114,7 +114,7 @@ func dueImport(cat *catalog.Catalog, file incomingLicense) (bool, error) {
 		return false, err
 	case preview.Outcome == catalog.Updated && !f.Extends(preview.Before.File):
 		return false, fmt.Errorf("revision %d of license %s may permit less than revision %d, so it was not imported; "+
-			"import it by hand, which shows what changes", f.Revision, f.LicenseID, preview.Before.File.Revision)
+			"import it manually, which shows what changes", f.Revision, f.LicenseID, preview.Before.File.Revision)
 	}
 	return preview.Outcome != catalog.Unchanged || file.newKey != nil, nil
 }
@@ -141,7 +141,7 @@ func presetTarget(cat *catalog.Catalog, f *license.File) (target catalog.ImportT
 		target.Project = ids[0]
 	default:
 		err = fmt.Errorf("license %s may renew any of the projects %s, so it was not imported; "+
-			"import or activate it by hand, and choose the project", f.LicenseID, someOf(ids, len(ids)))
+			"import or activate it manually, and choose the project", f.LicenseID, someOf(ids, len(ids)))
 	}
 	return target, err
 }

@@ -34,7 +34,7 @@ const licenseIDText = "The LicenseId in the license file."
 var pathParameters = map[string]string{
 	"accounts/{name}":           "The name with which the person logs in.",
 	"activations/{licenseId}":   licenseIDText,
-	"audit/{number}":            "The position of the entry in the audit.",
+	"audit/{number}":            "The position of the entry in the audit log.",
 	"backups/{name}":            "The file's name, from the list of backups.",
 	"device-licenses/{serial}":  "The number of the device license.",
 	"devices/{uuid}":            "The client UUID of the device.",

@@ -198,7 +198,7 @@ func TestPassword(t *testing.T) { // [PRJ-3]
 		}
 	}
 	if e := b.auditPage("?limit=1").Entries[0]; e.What != "project.key" || e.Target != id || e.Who != "local" {
-		t.Errorf("who read the password is not in the audit, but %+v", e)
+		t.Errorf("who read the password is not in the audit log, but %+v", e)
 	}
 	var other Project
 	b.call(localToken, "POST", projects, jsonBody(`{"name": "Gate"}`), created, &other)

@@ -69,7 +69,7 @@ type Server struct {
 	PresetProblems []PresetProblem `json:"presetProblems,omitempty"`
 	// The first 20 items that have more holders than their limits allow.
 	Surplus []ItemSurplus `json:"surplus,omitempty"`
-	// The lasting problems of the server, the urgent ones first [ACT-3].
+	// The health problems of the server, the urgent ones first [ACT-3].
 	Problems []problems.Lasting `json:"problems,omitempty"`
 }
 

@@ -31,7 +31,7 @@ muster_backup_failed 0
 # HELP muster_backup_interval_seconds The time between scheduled backups; 0: the schedule is off.
 # TYPE muster_backup_interval_seconds gauge
 muster_backup_interval_seconds 0
-# HELP muster_backup_last_timestamp_seconds When the last complete backup was made, by schedule, by hand or as a download; 0: none is known.
+# HELP muster_backup_last_timestamp_seconds When the last complete backup was made, by schedule, manually or as a download; 0: none is known.
 # TYPE muster_backup_last_timestamp_seconds gauge
 muster_backup_last_timestamp_seconds 0
 # HELP muster_decisions_total Check-ins and reports decided since the process started, by project (empty: none) and code (0: granted or accepted).
@@ -73,7 +73,7 @@ muster_item_used{item="1001/scan"} 62
 # TYPE muster_item_uses gauge
 muster_item_uses{item="1001/device-yearly"} 0
 muster_item_uses{item="1001/scan"} 62
-# HELP muster_problems Lasting problems of the server, by kind. The command "status" says what to do.
+# HELP muster_problems Health problems of the server, by kind. The command "status" says what to do.
 # TYPE muster_problems gauge
 muster_problems{kind="alerts"} 0
 muster_problems{kind="backup"} 0

@@ -23,7 +23,7 @@ func (a *statisticAPI) routes() []route {
 			Summary: "Show the sums of all history"},
 		{Method: "GET", Path: "/api/v1/projects/{id}/records/{kind}", Needs: access.ScopeRead,
 			Handler: rest.Plain(a.showRecords, RecordList{}), Query: recordsQuery,
-			Summary: "Show the latest reports, authorizations or denials of a day"},
+			Summary: "Show the latest reports, check-ins or refusals of a day"},
 	}
 }
 

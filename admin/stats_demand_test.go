@@ -266,6 +266,6 @@ func TestPastMonthAfterARevision(t *testing.T) { // [STAT-5]
 	}
 	mail := (&alerts.Message{Report: report.Mail()}).Letter()
 	if report.LateUntil != "2026-12-30" || !strings.Contains(mail.Plain, "days late") || !strings.Contains(mail.HTML, "days late") {
-		t.Errorf("late reports can come until %q, and the mail says %q", report.LateUntil, mail.Plain)
+		t.Errorf("late reports can come until %q, and the email says %q", report.LateUntil, mail.Plain)
 	}
 }

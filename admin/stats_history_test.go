@@ -113,7 +113,7 @@ func TestLostDays(t *testing.T) { // [SOLD-5]
 		t.Errorf("got %+v, want the use not known", row)
 	}
 	if line := report.Mail().Lines[0].Text; !strings.Contains(line, "the use is not known") {
-		t.Errorf("the mail says %q", line)
+		t.Errorf("the email says %q", line)
 	}
 	if row := answerOf[Report](b, "report?period=term").Items[0]; row.Used != 7 || !row.Known("used") {
 		t.Errorf("got %+v, want the total of 7", row)

@@ -49,7 +49,7 @@ func TestFailedUploadIsRepeated(t *testing.T) { // [LINK-4]
 	}
 	for _, action := range []string{"statement.send", "statement.fail"} {
 		if n := strings.Count(string(b.export()), action); n != 1 {
-			t.Fatalf("the audit has %s %d times, want once", action, n)
+			t.Fatalf("the audit log has %s %d times, want once", action, n)
 		}
 	}
 
@@ -64,7 +64,7 @@ func TestFailedUploadIsRepeated(t *testing.T) { // [LINK-4]
 		t.Fatal(err)
 	}
 	if found := s.Since(mailed); found[0].Kind != ledger.KindContinues {
-		t.Errorf("after a statement by mail, the vendor finds %v", found)
+		t.Errorf("after a statement by email, the vendor finds %v", found)
 	}
 }
 

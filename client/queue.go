@@ -50,11 +50,11 @@ func (ch *Change) numberedSinceRestore() bool { return ch.mine || ch.Fresh }
 
 // errLostPlace means that the server does not know the stream and that there
 // was no check-in yet to ask for a new one with.
-var errLostPlace = errors.New("the server does not know this device's stream: check in")
+var errLostPlace = errors.New("the server does not know this client: check in")
 
 // ErrCrowded means that the device's stream lost its place again and again, as when many of its processes
 // send at the same time. Nothing is lost.
-var ErrCrowded = errors.New("license server: no agreement on this device's place in its stream; check in later")
+var ErrCrowded = errors.New("license server: no agreement on the number of this client's next report; check in later")
 
 // do queues a change and sends the queue. After an error that is no refusal the
 // change stays queued, and the next call sends it first.

@@ -10,7 +10,7 @@ project-passwords: auto
 # The device port, TCP and UDP:
 #listen: ":4808"
 
-# Licenses and addresses without a step by hand:
+# Licenses and addresses without a manual step:
 #license-file: /etc/muster/licenses
 #trust: FINGERPRINT
 #device-address: tcp://licenses.example.com:4808

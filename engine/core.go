@@ -48,7 +48,7 @@ type Core struct {
 
 	counters      counters       // counter.go: all counters, by their keys
 	shares        shares         // quota_shares.go: how many seats are held, until when
-	records       records        // stats_records.go: the latest reports, authorizations and denials
+	records       records        // stats_records.go: the latest reports, check-ins and refusals
 	ledger        ledgerState    // ledger.go: the minutes of the ledger
 	creditIndex   creditIndex    // scan_credit.go
 	grants        grantBatch     // checkin_grants.go: the grants of the current batch

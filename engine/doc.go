@@ -58,7 +58,7 @@
 //   - pool: items whose quotas add up; demand: their held, awaited and refused seats [STAT-7].
 //   - slot: three minutes of the UTC day; hour and day have their usual meaning.
 //   - series: a measure by slot, hour or day [STAT-1]; total: since the beginning.
-//   - detail: one of the latest reports, authorizations or denials.
+//   - detail: one of the latest reports, check-ins or refusals.
 //   - grant: what a device is given, signed; see package license.
 //
 // # Files

@@ -139,13 +139,13 @@ type counterKey struct {
 	span    uint16
 }
 
-// record is one line of the latest reports, authorizations and denials of a
+// record is one line of the latest reports, check-ins and refusals of a
 // project and day [STAT-1], [STAT-4].
 type record struct {
 	uuid   [16]byte
 	time   uint32 // unix seconds, 0: free place
 	slot   uint32 // that a report's first line names
-	count  uint32 // scans or pages of a report, instances of an authorization, cause of a denial
+	count  uint32 // scans or pages of a report, instances of a check-in, cause of a denial
 	item   uint16 // ordinal, 0: none
 	detail uint16 // module ordinal of a report or [SeveralModules], code of a denial
 }

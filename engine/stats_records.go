@@ -8,7 +8,7 @@ import (
 	"muster/engine/table"
 )
 
-// The latest reports, authorizations and denials of every project and day are
+// The latest reports, check-ins and refusals of every project and day are
 // kept one by one [STAT-1], [STAT-4]: each kind in a ring of records that is a
 // few pages long. Pages are used again after 35 days, the oldest first, and earlier if the table is full.
 
@@ -290,13 +290,13 @@ func (r *rings) takePage(n uint32, from, to detailOwner) {
 	}
 }
 
-// Record is one of the latest reports, authorizations or denials.
+// Record is one of the latest reports, check-ins or refusals.
 type Record struct {
 	UUID   [16]byte
 	Time   int64  // unix seconds
 	Item   uint32 // ordinal, 0: of no item
 	Slot   uint32 // that a report's first line names
-	Count  uint32 // scans or pages of a report, instances of an authorization
+	Count  uint32 // scans or pages of a report, instances of a check-in
 	Module uint16 // ordinal of a report's module, 0: none in particular, or [SeveralModules]
 	Code   Code   // of a denial
 	Cause  Cause  // of a denial; older releases kept none

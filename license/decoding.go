@@ -240,7 +240,7 @@ var foreignFiles = []struct{ begins, what, remedy string }{
 	{"\x1f\x8b", "a compressed file", "unpack it"},
 	{"%PDF", "a PDF", "get the file itself as an attachment"},
 	{"{\\rtf", "a document of a word processor", "save it as plain text, or get the file itself as an attachment"},
-	{"\xd0\xcf\x11\xe0", "a saved Outlook mail or an office document", "open it and save the attachment"},
+	{"\xd0\xcf\x11\xe0", "a saved Outlook email or an office document", "open it and save the attachment"},
 	{"<", "a web page", "open it and copy the text into a file, or get the file itself as an attachment"},
 }
 
@@ -281,7 +281,7 @@ func foreign(text, mark string, missing *Error) *Error {
 		}
 	}
 	if strings.Contains(strings.ToLower(text[:min(len(text), textHeadMax)]), "content-transfer-encoding: base64") {
-		return fault(Syntax, "", "this is a saved mail, and the file in it is encoded; open the mail and save the attachment")
+		return fault(Syntax, "", "this is a saved email, and the file in it is encoded; open the email and save the attachment")
 	}
 	if missing.Kind == NotSigned && beginWords.MatchString(text) { // but not in a line of their own
 		return fault(missing.Kind, "", "the line %q is damaged; get the file again as an attachment", beginLine)

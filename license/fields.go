@@ -52,7 +52,7 @@ type fieldRule[T any] struct {
 	required bool
 	many     bool // may stand more than once
 	read     func(*T, string) error
-	write    func(*T) []string // the values, one a line; none leaves the field out
+	write    func(*T) []string // the values, one per line; none leaves the field out
 }
 
 const required, optional = true, false

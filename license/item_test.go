@@ -39,7 +39,7 @@ func TestItemDefaults(t *testing.T) {
 	for quota, want := range map[uint64]uint64{0: 1, 9: 1, 10: 1, 59: 5, 1000: 100} {
 		it := NewItem(DeviceYearly)
 		if it.Quota = quota; it.FreeCapSeats() != want {
-			t.Errorf("quota %d: %d seats freed by hand, want %d", quota, it.FreeCapSeats(), want)
+			t.Errorf("quota %d: %d seats freed manually, want %d", quota, it.FreeCapSeats(), want)
 		}
 	}
 	it := NewItem(ConcurrentInstance)

@@ -157,7 +157,7 @@ func (c *itemCheck) validity() {
 func (c *itemCheck) chargeWayTerms() {
 	way := c.ChargeWay
 	if c.FromFirstUse && !way.countsDevices() {
-		c.bad("FromFirstUse", "is for the device ways only, not for %s", way)
+		c.bad("FromFirstUse", "is for the charge ways of devices only, not for %s", way)
 	}
 	if c.MachineBound && !c.BindsMachines() {
 		c.bad("Machine", "is not for charge way domain, nor for browsers: pages don't know their machine")
@@ -167,13 +167,13 @@ func (c *itemCheck) chargeWayTerms() {
 	}
 	switch {
 	case c.FreeCap != ownDefault && !way.countsDevices() && c.Borrow == 0:
-		c.bad("FreeCap", "is for the device ways only, and for items with Borrow; leave it out of this %s item", way)
+		c.bad("FreeCap", "is for the charge ways of devices only, and for items with Borrow; leave it out of this %s item", way)
 	case c.FreeCap < ownDefault || c.FreeCap > QuotaMax:
 		c.bad("FreeCap", "%d is not a number of seats from 0 to %d", c.FreeCap, uint64(QuotaMax))
 	}
 	switch {
 	case c.OveruseBudget != ownDefault && !way.BySlot():
-		c.bad("OveruseBudget", "is for the concurrent ways only, not for %s", way)
+		c.bad("OveruseBudget", "is for the concurrent charge ways only, not for %s", way)
 	case c.OveruseBudget < ownDefault || c.OveruseBudget > 1000*QuotaMax:
 		c.bad("OveruseBudget", "%d is not a number of slots from 0 to %d", c.OveruseBudget, uint64(1000*QuotaMax))
 	}
@@ -191,7 +191,7 @@ func (c *itemCheck) chargeWayTerms() {
 	}
 	switch {
 	case c.MachinesPerUser > 0 && !way.countsDevices() && way != ConcurrentDevice:
-		c.bad("MachinesPerUser", "is for the device ways and concurrent-device only, not for %s", way)
+		c.bad("MachinesPerUser", "is for the charge ways of devices and concurrent-device only, not for %s", way)
 	case c.MachinesPerUser > MachinesPerUserMax:
 		c.bad("MachinesPerUser", "%d is not a number of machines from 1 to %d", c.MachinesPerUser, MachinesPerUserMax)
 	}
@@ -206,7 +206,7 @@ func (c *itemCheck) borrowAndPeriod() {
 	way := c.ChargeWay
 	switch {
 	case c.Borrow != 0 && !way.Leased():
-		c.bad("Borrow", "is for charge way server and the concurrent ways only, not for %s", way)
+		c.bad("Borrow", "is for the charge way server and the concurrent ones only, not for %s", way)
 	case c.Borrow < 0 || c.Borrow > durationMax || c.Borrow%day != 0:
 		c.bad("Borrow", "is a number of whole days up to %s, such as 14d", FormatDuration(durationMax))
 	}

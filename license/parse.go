@@ -279,7 +279,7 @@ func fault(kind ErrorKind, field, format string, args ...any) *Error {
 	return &Error{Kind: kind, Field: field, Text: fmt.Sprintf(format, args...)}
 }
 
-// joinFaults makes one error of several, in the order of the text, one a line.
+// joinFaults makes one error of several, in the order of the text, one per line.
 func joinFaults(faults []*Error) error {
 	errs := make([]error, len(faults))
 	for i, f := range faults {

@@ -155,7 +155,7 @@ func TestForeignFiles(t *testing.T) {
 		"{\\rtf1 text}":                       "word processor",
 		"\xd0\xcf\x11\xe0\x00\x00":            "Outlook",
 		"\n <!DOCTYPE html><p>LicenseId: 1\n": "web page",
-		mail:                                  "a saved mail",
+		mail:                                  "a saved email",
 		"\x7fELF\x02\x01":                     "no text",
 		"LicenseId: 1\x00":                    "no text",
 		"":                                    "is empty",
@@ -228,7 +228,7 @@ func TestKeyFilesAreRestored(t *testing.T) {
 		}
 	}
 	if _, err := GenerateKey("R&amp;D", rand.Reader); KindOf(err) != BadValue {
-		t.Errorf("%v: a name that mail turns into another", err)
+		t.Errorf("%v: a name that email turns into another", err)
 	}
 }
 

@@ -94,7 +94,7 @@ func TestExtendedTermsInTheText(t *testing.T) {
 		{"server", "Every: month", "for scan and page only"},
 		{"server", "Borrow: 36h", "whole days"},
 		{"server", "Borrow: 0d", "above zero"},
-		{"device-yearly", "Borrow: 1d", "concurrent ways only"},
+		{"device-yearly", "Borrow: 1d", "the concurrent ones only"},
 	} {
 		if _, err := parseTerms(c.way, c.term); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s with %.40s: %v, want %q", c.way, c.term, err, c.want)

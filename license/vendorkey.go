@@ -93,7 +93,7 @@ func (k PublicKey) check() error {
 		return fault(BadValue, "Vendor", "is one line of 1 to 64 printable characters, without blanks at its ends%s",
 			unprintable(k.Vendor))
 	case unescape(k.Vendor) != k.Vendor:
-		return fault(BadValue, "Vendor", "%q holds a character written for HTML, which mail turns into another; write it plainly", k.Vendor)
+		return fault(BadValue, "Vendor", "%q holds a character written for HTML, which email turns into another; write it plainly", k.Vendor)
 	case len(k.Key) != ed25519.PublicKeySize:
 		return fault(BadValue, "PublicKey", "has %d bytes instead of %d", len(k.Key), ed25519.PublicKeySize)
 	case k.ID != KeyID(k.Key):

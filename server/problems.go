@@ -11,7 +11,7 @@ import (
 	"muster/storage"
 )
 
-// Lasting problems of the data directory, of its licenses, and of the machine [ACT-3] [SRV-2].
+// Health problems of the data directory, of its licenses, and of the machine [ACT-3] [SRV-2].
 
 // watchProblems logs the problems of a source at each start, and keeps them in the server's list.
 func (s *Server) watchProblems(source func() []problems.Lasting) {

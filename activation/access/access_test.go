@@ -362,6 +362,6 @@ func TestReleasedNames(t *testing.T) {
 		`ann: account.password ann {"changed":true}`,
 	}
 	if !slices.Equal(got, want) {
-		t.Errorf("the audit has\n%s", strings.Join(got, "\n"))
+		t.Errorf("the audit log has\n%s", strings.Join(got, "\n"))
 	}
 }

@@ -20,7 +20,7 @@ const codesFree = 10
 func (s *Server) codeRoutes() []route {
 	return []route{
 		{Method: "GET", Path: "/api/v1/entitlements/{license}/code", Needs: access.Support,
-			Handler: rest.Gives(showCode), Summary: "Show the activation code of an entitlement"},
+			Handler: rest.Gives(showCode), Summary: "Show the activation code of a license"},
 		{Method: "POST", Path: "/api/v1/entitlements/{license}/code", Needs: access.Support,
 			Handler: changeGiving(replaceCode),
 			Summary: "Replace the activation code; the old code stops working"},
@@ -70,7 +70,7 @@ func replaceCode(x *apiRequest, tx *store.Tx) (ActivationCode, error) {
 
 // CodeMail says who gets an activation code by mail.
 type CodeMail struct {
-	To []string `json:"to"` // the mail addresses that get the code
+	To []string `json:"to"` // the email addresses that get the code
 }
 
 func mailCode(x *apiRequest, tx *store.Tx) (sent CodeMail, err error) {
@@ -91,7 +91,7 @@ func mailCode(x *apiRequest, tx *store.Tx) (sent CodeMail, err error) {
 		return sent, err
 	}
 	sent.To = customer.Contacts
-	return sent, x.office.TellTo(tx, outbox.Requested, e, customer.Name, "has its activation code mailed again", sent.To...)
+	return sent, x.office.TellTo(tx, outbox.Requested, e, customer.Name, "has its activation code emailed again", sent.To...)
 }
 
 func (x *apiRequest) checkCodeMail(tx *store.Tx, e *sale.Record, customer *Customer) error {
@@ -103,7 +103,7 @@ func (x *apiRequest) checkCodeMail(tx *store.Tx, e *sale.Record, customer *Custo
 	case mail == nil:
 		return web.Conflict("no mail server is set; set one on the page Messages, or send the link yourself")
 	case len(customer.Contacts) == 0:
-		return web.Conflict("%s has no mail address; add one to the customer first", customer.Name)
+		return web.Conflict("%s has no email address; add one to the customer first", customer.Name)
 	}
 	_, err := x.office.CodeOf(tx, e)
 	return err
@@ -111,7 +111,7 @@ func (x *apiRequest) checkCodeMail(tx *store.Tx, e *sale.Record, customer *Custo
 
 // LostCode asks for the activation codes of a customer.
 type LostCode struct {
-	Mail string `json:"mail"` // a mail address of the customer, which gets the codes
+	Mail string `json:"mail"` // an email address of the customer, which gets the codes
 }
 
 const (
@@ -127,7 +127,7 @@ func mailLostCodes(r *http.Request, in LostCode) error {
 	x := requestOf(r)
 	address := strings.TrimSpace(in.Mail)
 	if len(address) > 254 || strings.Count(address, "@") != 1 {
-		return web.Invalid("mail", "%q is no mail address; give the one that your vendor writes to", address)
+		return web.Invalid("mail", "%q is no email address; give the one that your vendor writes to", address)
 	}
 	if err := x.codes.Enter(web.SourceOf(r).String(), x.Now()); err != nil {
 		return err
@@ -138,7 +138,7 @@ func mailLostCodes(r *http.Request, in LostCode) error {
 			return err
 		}
 		if mail == nil {
-			return web.Conflict("your vendor's server sends no mails; ask your vendor for the code")
+			return web.Conflict("your vendor's server sends no emails; ask your vendor for the code")
 		}
 		return x.mailCodesTo(tx, address)
 	})
@@ -175,5 +175,5 @@ func (x *apiRequest) mailLostCode(tx *store.Tx, row *store.Row[sale.Record], add
 		return err
 	}
 	to := slices.DeleteFunc(slices.Clone(e.Recipients(&customer)), func(c string) bool { return !strings.EqualFold(c, address) })
-	return x.office.TellTo(tx, outbox.Requested, e, customer.Name, "has its activation code mailed again", to...)
+	return x.office.TellTo(tx, outbox.Requested, e, customer.Name, "has its activation code emailed again", to...)
 }

@@ -31,7 +31,7 @@ func (s *Server) customerListRoutes() []route {
 		{Method: "PUT", Path: "/api/v1/customers/{organization}", Needs: access.Support,
 			Handler: changeReading(setCustomer), Summary: "Create or change a customer"},
 		{Method: "DELETE", Path: "/api/v1/customers/{organization}", Needs: access.Issuer,
-			Handler: changeOnly(removeCustomer), Summary: "Remove a customer who has no entitlements"},
+			Handler: changeOnly(removeCustomer), Summary: "Remove a customer who has no licenses"},
 	}
 }
 

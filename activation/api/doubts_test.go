@@ -17,7 +17,7 @@ func TestDoubts(t *testing.T) {
 		var preview, done Binding
 		b.callAs(b.customers, e.Code, "POST", "licenses/"+e.License+"/activation-preview", `{"servers": "`+one+`", "shared": true}`, 200, &preview)
 		b.call("POST", "entitlements/"+e.License+"/activation", `{"servers": "`+one+`", "shared": true}`, 200, &done)
-		for where, got := range map[string][]string{"the sale": e.Warnings, "the entitlement": again.Warnings, "the preview": preview.Warnings, "the activation": done.Warnings} {
+		for where, got := range map[string][]string{"the sale": e.Warnings, "the license": again.Warnings, "the preview": preview.Warnings, "the activation": done.Warnings} {
 			if !slices.Equal(got, want) {
 				t.Errorf("%s: %s warns of %q", terms, where, got)
 			}

@@ -21,18 +21,18 @@ func (s *Server) entitlementRoutes() []route {
 			Handler: plain(listEntitlements, EntitlementList{}),
 			Query:   entitlementsQuery,
 			Costly:  true,
-			Summary: "List or search entitlements, newest first"},
+			Summary: "List or search licenses, newest first"},
 		{Method: "POST", Path: "/api/v1/entitlements", Needs: access.Issuer, Handler: change(makeEntitlement),
-			Status: 201, Summary: "Create an entitlement, and its customer if needed; a repeated order returns the existing entitlement"},
+			Status: 201, Summary: "Create a license, and its customer if needed; a repeated order returns the existing license"},
 		{Method: "POST", Path: "/api/v1/sale-facts", Needs: access.Issuer, Handler: change(takeFacts),
 			Summary: "Send the current facts of a sale, which create or update its license; older facts are ignored"},
 		{Method: "GET", Path: "/api/v1/entitlements/{license}", Needs: access.Auditor, Handler: view(showEntitlement),
-			Summary: "Show an entitlement"},
+			Summary: "Show a license"},
 		{Method: "PATCH", Path: "/api/v1/entitlements/{license}", Needs: access.Issuer,
 			Handler: changeReadingAfter(readPackUses, changeEntitlement),
-			Summary: "Change what an entitlement allows; an activated one gets its next license file"},
+			Summary: "Change what a license allows; an activated one gets its next license file"},
 		{Method: "POST", Path: "/api/v1/entitlements/{license}/state", Needs: access.Issuer, Handler: change(setState),
-			Summary: "Hand out, suspend, revoke, end or reactivate an entitlement"},
+			Summary: "Hand out, suspend, revoke, end or reactivate a license"},
 	}, s.codeRoutes(), undeliveredRoutes())
 }
 
@@ -240,8 +240,8 @@ func readPackUses(x *apiRequest) error {
 
 // EntitlementList is the answer to GET entitlements, newest first unless it is sorted.
 type EntitlementList struct {
-	Entitlements []Entitlement `json:"entitlements"` // one page of the matching entitlements
+	Entitlements []Entitlement `json:"entitlements"` // one page of the matching licenses
 	// Send it as the parameter "before" for the next page; missing on the last page.
 	Next int64 `json:"next,omitempty"`
-	All  int   `json:"all"` // the number of all entitlements, whatever the filter
+	All  int   `json:"all"` // the number of all licenses, whatever the filter
 }

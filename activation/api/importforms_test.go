@@ -149,7 +149,7 @@ func TestOrderTables(t *testing.T) {
 		{"a new number twice", "Customer no,Name,Article\n7,Li,one\n7,Na,one\n", "", `line 3: column "Customer no"`},
 		{"an order twice", orders + "A,Beta,,one,2\nA,Beta,,one,2\n", "", `line 3: column "Order no": line 2 has`},
 		{"an order of two people", orders + "A,Li,li@example.org,one,2\nA,Na,na@example.org,one,2\n", "", "line 2 has"},
-		{"an order of two articles", orders + "A,Beta,,one,2\nA,Beta,,reader,2\n", "2 2" + year + "2 2" + year, ""},
+		{"an order of two templates", orders + "A,Beta,,one,2\nA,Beta,,reader,2\n", "2 2" + year + "2 2" + year, ""},
 		{"a rounded order number", orders + "4.00123E+11,Beta,,one,2\n", "", `column "Order no"`},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -21,8 +21,8 @@ func (s *Server) importRoutes() []route {
 			Query:   importQuery,
 			Summary: summary + ": all rows, or none"}
 	}
-	orders := importing("/api/v1/entitlement-import", "Make entitlements from a table", &tables.Orders)
-	orders.Query = importQuery.With(rest.Param("noMail", "With yes, no activation codes are mailed."))
+	orders := importing("/api/v1/entitlement-import", "Make licenses from a table", &tables.Orders)
+	orders.Query = importQuery.With(rest.Param("noMail", "With yes, no activation codes are emailed."))
 	return []route{importing("/api/v1/customer-import", "Make or change customers from a table", &tables.Customers), orders}
 }
 
@@ -31,7 +31,7 @@ func (x *apiRequest) importTable(t *tables.Kind) (err error) {
 	if err := web.CheckContentType(x.r, "text/csv"); err != nil {
 		return err
 	}
-	noMail, err := x.isYes("noMail", "to send the mails")
+	noMail, err := x.isYes("noMail", "to send the emails")
 	if err != nil {
 		return err
 	}

@@ -181,7 +181,7 @@ func TestImportIsWholeOrNothing(t *testing.T) {
 	}
 	var audit chain.Page
 	if b.call("GET", "audit", nil, 200, &audit); sold() != 0 || audit.Entries[0].What != "customer.remove" {
-		t.Fatalf("%d entitlements are left; the audit ends with %s", sold(), audit.Entries[0].What)
+		t.Fatalf("%d licenses are left; the audit log ends with %s", sold(), audit.Entries[0].What)
 	}
 
 	b.call("PUT", last, `{"name": "again"}`, 200, nil)
@@ -195,7 +195,7 @@ func TestImportIsWholeOrNothing(t *testing.T) {
 		}
 	}
 	if sold() != rows {
-		t.Errorf("%d entitlements of %d rows", sold(), rows)
+		t.Errorf("%d licenses of %d rows", sold(), rows)
 	}
 }
 

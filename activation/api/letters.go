@@ -76,8 +76,8 @@ func htmlOf(paragraphs []string) string {
 
 // Placeholder marks the place in a mail text for a value that differs in every mail.
 type Placeholder struct {
-	Name    string `json:"name"`    // what to write in a mail text, such as {license}
-	Meaning string `json:"meaning"` // what replaces it in a mail
+	Name    string `json:"name"`    // what to write in an email text, such as {license}
+	Meaning string `json:"meaning"` // what replaces it in an email
 
 	value func(*letterData) string
 }

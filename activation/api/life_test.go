@@ -124,7 +124,7 @@ func TestOrderTwice(t *testing.T) {
 	var list EntitlementList
 	b.call("GET", "entitlements?search=a-100", nil, 200, &list)
 	if len(list.Entitlements) != 2 { // of the first key, and of the mended request
-		t.Errorf("%d entitlements", len(list.Entitlements))
+		t.Errorf("%d licenses", len(list.Entitlements))
 	}
 }
 

@@ -80,7 +80,7 @@ func TestLetters(t *testing.T) { // [VEND-3] [VEND-4]
 	b.call("PUT", "mail", mail, 200, nil)
 	deliver()
 	if len(box.mails) != 0 {
-		t.Errorf("a mail from before: %s", box.mails[0])
+		t.Errorf("an email from before: %s", box.mails[0])
 	}
 	e := b.sold("200001", "")
 	b.callAs(b.customers, e.Code, "POST", "licenses/"+e.License+"/activation", `{"servers": "`+one+`"}`, 200, nil)
@@ -89,7 +89,7 @@ func TestLetters(t *testing.T) { // [VEND-3] [VEND-4]
 	var list MessageList
 	b.call("GET", "messages", nil, 200, &list)
 	if n := len(list.Messages[len(list.Messages)-1].Deliveries); n != 0 {
-		t.Errorf("%d mails are noted of a time without a mail server", n)
+		t.Errorf("%d emails are noted of a time without a mail server", n)
 	}
 	b.at("2027-12-10")
 	if err := b.Sweep(t.Context()); err != nil {
@@ -100,7 +100,7 @@ func TestLetters(t *testing.T) { // [VEND-3] [VEND-4]
 	for i, want := range [][]string{
 		{"Subject: Activate Barcode Reader", e.License, e.Code, e.Link, "Acme &lt;GmbH&gt;", "devices, until 16 Dec 2027"},
 		{"Subject: A new license file", "Barcode Reader, Quantity: 30 instead of 25", `<a href="` + e.KeyLink + `">`},
-		{"is 16 Dec 2027", e.Link},
+		{"is valid until 16 Dec 2027", e.Link},
 		{"Subject: muster-vendor: this is a test"},
 	} {
 		at := i * 2 // there are two contacts
@@ -111,7 +111,7 @@ func TestLetters(t *testing.T) { // [VEND-3] [VEND-4]
 		}
 		for _, text := range want {
 			if !strings.Contains(box.mails[at], text) {
-				t.Errorf("mail %d lacks %q:\n%s", at, text, box.mails[at])
+				t.Errorf("email %d lacks %q:\n%s", at, text, box.mails[at])
 			}
 		}
 	}
@@ -170,14 +170,14 @@ func TestRefusedLogin(t *testing.T) {
 	}
 	var summary Summary
 	if b.call("GET", "summary", nil, 200, &summary); !summary.MailRefused {
-		t.Error("the summary does not say that mails wait")
+		t.Error("the summary does not say that emails wait")
 	}
 	if deliver(31, time.Hour); box.logins != 31 {
 		t.Errorf("%d logins in 30 more hours", box.logins)
 	}
 	set("right")
 	if deliver(1, 0); len(box.mails) != 2 {
-		t.Errorf("%d mails after the password was corrected", len(box.mails))
+		t.Errorf("%d emails after the password was corrected", len(box.mails))
 	}
 	state = MailState{}
 	if b.call("GET", "mail", nil, 200, &state); state.Refused != "" {
@@ -202,7 +202,7 @@ func TestLetterThatFails(t *testing.T) {
 		t.Error(err)
 	}
 	if len(box.mails) != 1 || !strings.Contains(box.mails[0], second.Code) {
-		t.Errorf("mailed %q", box.mails)
+		t.Errorf("emailed %q", box.mails)
 	}
 	var list MessageList
 	b.call("GET", "messages", nil, 200, &list)
@@ -223,7 +223,7 @@ func TestCopies(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := strings.Join(box.to, " "); got != "ann@acme.example staff@vendor.example boss@vendor.example" {
-		t.Errorf("mailed to %s", got)
+		t.Errorf("emailed to %s", got)
 	}
 }
 
@@ -272,7 +272,7 @@ func TestMailTexts(t *testing.T) {
 		}
 		// There is no file yet, so nothing has changed: its paragraph is left out.
 		if want := "Das ist neu:\n\n" + e.KeyLink + "\n"; letter.Plain != want {
-			t.Errorf("mailed %q, want %q", letter.Plain, want)
+			t.Errorf("emailed %q, want %q", letter.Plain, want)
 		}
 		return nil
 	})
@@ -321,7 +321,7 @@ func TestLostCode(t *testing.T) {
 	}
 	b.now = b.now.Add(time.Hour)
 	if ask("ann@acme.example", ""); len(box.mails) != 4 {
-		t.Errorf("%d mails after an hour", len(box.mails))
+		t.Errorf("%d emails after an hour", len(box.mails))
 	}
 }
 
@@ -339,7 +339,7 @@ func TestStaffMailsTheCodeAgain(t *testing.T) {
 	refused(e, "no mail server")
 	b.call("PUT", "mail", mail, 200, nil)
 	b.call("PUT", "customers/200001", `{"contacts": []}`, 200, nil)
-	refused(e, "has no mail address")
+	refused(e, "has no email address")
 	b.call("PUT", "customers/200001", `{"contacts": ["ann@acme.example"]}`, 200, nil)
 	refused(draft, "is a draft")
 	b.call("POST", "entitlements/"+e.License+"/code-mail", nil, 200, nil)
@@ -357,7 +357,7 @@ func TestPlaceholderWithABlank(t *testing.T) {
 		b.call("PUT", "mail-texts/license.issued", NewMailText{"Subject", text}, status, nil)
 	}
 	if letter := exampleLetter.fill(&MailText{Text: "{last day}"}); letter.Plain != "2027-12-31\n" {
-		t.Errorf("a text that an earlier version stored is mailed as %q", letter.Plain)
+		t.Errorf("a text that an earlier version stored is emailed as %q", letter.Plain)
 	}
 }
 
@@ -373,6 +373,6 @@ func TestLastDayInOwnText(t *testing.T) {
 		t.Fatal(err)
 	}
 	if want := "2028-05-31, 31 May 2028"; len(box.mails) != 1 || !strings.Contains(box.mails[0], want) {
-		t.Errorf("mailed %q, want %q", box.mails, want)
+		t.Errorf("emailed %q, want %q", box.mails, want)
 	}
 }

@@ -21,7 +21,7 @@ func TestMailsOfEachKind(t *testing.T) { // [HOST-5]
 				t.Fatal(err)
 			}
 			if got := box.mails[len(box.mails)-1]; !strings.Contains(got, words) || !strings.Contains(got, e.Code) {
-				t.Errorf("the mail of a sale with %q lacks its code or %q:\n%s", more, words, got)
+				t.Errorf("the email of a sale with %q lacks its code or %q:\n%s", more, words, got)
 			}
 		}
 	}

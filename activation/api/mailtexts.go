@@ -16,12 +16,12 @@ import (
 
 // MailText is what customers are mailed at an event.
 type MailText struct {
-	Event   outbox.Type `json:"event"`   // the event that causes the mail; only some events have one
+	Event   outbox.Type `json:"event"`   // the event that causes the email; only some events have one
 	For     Delivery    `json:"for"`     // the kind of license that the text is for
-	Subject string      `json:"subject"` // the mail's subject line, with placeholders
-	Text    string      `json:"text"`    // the mail's body, with placeholders
+	Subject string      `json:"subject"` // the email's subject line, with placeholders
+	Text    string      `json:"text"`    // the email's body, with placeholders
 	Own     bool        `json:"own"`     // you have replaced the built-in text
-	Example string      `json:"example"` // the mail to a made-up customer: subject, empty line, text
+	Example string      `json:"example"` // the email to a made-up customer: subject, empty line, text
 }
 
 // NewMailText takes the place of the text for an event.
@@ -32,7 +32,7 @@ type NewMailText struct {
 
 // MailTextList is the answer to GET mail-texts.
 type MailTextList struct {
-	Texts        []MailText    `json:"texts"`        // one text for each event that customers get a mail about
+	Texts        []MailText    `json:"texts"`        // one text for each event that customers get an email about
 	Placeholders []Placeholder `json:"placeholders"` // the placeholders that subjects and texts may contain
 }
 
@@ -211,7 +211,7 @@ func (x *apiRequest) changeMailText(
 	}
 	before, ok := own.of(event, kinds[0])
 	if !ok {
-		return MailText{}, web.NotFound("customers are not mailed at an event %q; see the list", event)
+		return MailText{}, web.NotFound("customers get no email for an event %q; see the list", event)
 	}
 	for _, kind := range kinds {
 		change(own, textKey(event, kind))

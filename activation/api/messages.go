@@ -27,7 +27,7 @@ type WebhookList struct {
 // MailState is the answer to GET mail; the password is left out.
 type MailState struct {
 	Mail *outbound.Mail `json:"mail"` // the mail server, without its password; null if none is set
-	// The mail server's refusal of the last login. Mails then wait for an hour, or until the settings are saved again.
+	// The mail server's refusal of the last login. Emails then wait for an hour, or until the settings are saved again.
 	Refused string `json:"refused,omitempty"`
 }
 

@@ -45,11 +45,11 @@ var pathParameters = map[string]string{
 	"files/{revision}":         "The number of the license file, from 1, or the word newest.",
 	"hosts/{name}":             "The name that you give the host.",
 	"licenses/{license}":       "The id of the license, from the list of licenses.",
-	"mail-texts/{event}":       "An event from the list of mail texts, such as entitlement.created.",
+	"mail-texts/{event}":       "An event from the list of email texts, such as entitlement.created.",
 	"passkeys/{number}":        "The position in the account's list of passkeys, from 0.",
 	"products/{code}":          "The product code that applications pass: 1 to 64 of A-Z a-z 0-9 . _ -.",
 	"sessions/{id}":            "The id from the list of sessions.",
-	"templates/{name}":         "The article's name: up to 64 letters, digits, blanks and . _ - + & ( ).",
+	"templates/{name}":         "The template's name: up to 64 letters, digits, blanks and . _ - + & ( ).",
 	"tokens/{id}":              "The id from the list of tokens.",
 	"undelivered-orders/{id}":  "The id from the list of undelivered orders.",
 	"webhooks/{name}":          "The name that you give the webhook: 1 to 64 of A-Z a-z 0-9 . _ -.",
@@ -67,13 +67,13 @@ func (c columns) param() rest.Parameter {
 }
 
 var customersQuery = rest.Query{
-	rest.Param("search", "The beginnings of words in the customer's number, name or mail addresses."),
+	rest.Param("search", "The beginnings of words in the customer's number, name or email addresses."),
 	customerOrders.param(), rest.Before, pageLimit, rest.Format,
 }
 
 var entitlementsQuery = rest.Query{
-	rest.Param("search", "The beginnings of words in the id, order, article, customer or server UUIDs; "+
-		"or a mail address."),
+	rest.Param("search", "The beginnings of words in the id, order, template, customer or server UUIDs; "+
+		"or an email address."),
 	rest.Param("organization", "Only the licenses with this customer number."),
 	rest.Param("order", "Only the licenses with this order number."),
 	rest.Param("host", "Only the licenses on the host with this name."),

@@ -15,12 +15,12 @@ const staffIntroduction = "This API is for your shop and your staff. [The HTTP A
 
 To sell and renew with curl:
 
-1. Create [a product](#put-apiv1productscode) and [an article](#put-apiv1templatesname), once.
+1. Create [a product](#put-apiv1productscode) and [a template](#put-apiv1templatesname), once.
 2. [Sell a license](#post-apiv1entitlements).
 3. [Renew it](#patch-apiv1entitlementslicense), or [revoke it](#post-apiv1entitlementslicensestate) after a refund.
 
 The example's license is for the customer's own server, which takes it with "muster activate LINK". If buyers paste the
-code into your program, [add a host](../guides/hosting.md#add-a-host), and set "hosted" in the article. A program gets a
+code into your program, [add a host](../guides/hosting.md#add-a-host), and set "hosted" in the template. A program gets a
 renewal with its next report or within a day, and at once when the code is pasted again.
 
 A shop with subscriptions can [state the facts of each sale](#post-apiv1sale-facts) instead of steps 2 and 3.`

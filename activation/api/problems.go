@@ -8,7 +8,7 @@ import (
 	"muster/internal/problems"
 )
 
-// Lasting problems of the activation server itself [ACT-3]. The summary has fields for those of signer, mails and hosts.
+// Health problems of the activation server itself [ACT-3]. The summary has fields for those of signer, mails and hosts.
 
 var sweepFails = problems.Lasting{
 	Kind: problems.DataDirectory, Urgent: true, Text: "reminders and expiries can't be recorded",

@@ -58,7 +58,7 @@ func remove[T any](x *apiRequest, tx *store.Tx, kind store.Kind[T], condition, n
 
 // TemplateList is the answer to GET templates.
 type TemplateList struct {
-	Templates []Template `json:"templates"` // the articles of the price list
+	Templates []Template `json:"templates"` // the templates of the price list
 }
 
 func (s *Server) templateRoutes() []route {
@@ -68,7 +68,7 @@ func (s *Server) templateRoutes() []route {
 		{Method: "PUT", Path: "/api/v1/templates/{name}", Needs: access.Issuer, Handler: change(setTemplate),
 			Summary: "Create or change a template"},
 		{Method: "DELETE", Path: "/api/v1/templates/{name}", Needs: access.Issuer, Handler: changeOnly(removeTemplate),
-			Summary: "Remove a template, and keep its entitlements"},
+			Summary: "Remove a template, and keep its licenses"},
 	}
 }
 

@@ -113,7 +113,7 @@ func TestOrdersFaults(t *testing.T) {
 	order(`{`+acme+`"template": "reader", "terms": {"Quota": 5}, "serversMax": 6}`, "invalid", "1 to 5 servers")
 	order(`{`+acme+`"template": "reader", "price": 5}`, "unknown-field", "price")
 	order(`{"customer": {"organization": "200009"}, "template": "reader"}`, "invalid", "give a name")
-	order(`{"customer": {"name": "Acme", "contacts": ["ann"]}, "template": "reader"}`, "invalid", "no mail address")
+	order(`{"customer": {"name": "Acme", "contacts": ["ann"]}, "template": "reader"}`, "invalid", "no email address")
 	order(`{`+acme+`"items": [{"ItemId": "a", "Product": "DBR", "ChargeWay": "scan", "Quota": 5}]}`, "invalid", "has no last day")
 	order(`[]`, "bad-json", "object")
 	b.refused(b.staff, localToken, "GET", "customers/200009", nil, "not-found") // nothing is left of those orders

@@ -22,7 +22,7 @@ type Renewal struct {
 	// Renew the active licenses that end on or before this day, as YYYY-MM-DD.
 	Until        string `json:"until"`
 	Organization string `json:"organization,omitempty"` // renew only the licenses with this customer number
-	Template     string `json:"template,omitempty"`     // renew only the licenses of this article
+	Template     string `json:"template,omitempty"`     // renew only the licenses of this template
 	// Renew only the licenses with these ids; default: all that match.
 	Licenses []string `json:"licenses,omitzero"`
 	Months   int      `json:"months,omitempty"`  // how many months to add; give either months or days
@@ -46,7 +46,7 @@ type Renewed struct {
 type RenewedEntitlement struct {
 	License  string `json:"license"`            // the LicenseId in the license file
 	Customer string `json:"customer"`           // the name of the buyer
-	Template string `json:"template,omitempty"` // the name of the article that is sold
+	Template string `json:"template,omitempty"` // the name of the template that is sold
 	Before   string `json:"before"`             // the old last day, as YYYY-MM-DD
 	After    string `json:"after"`              // the new last day, as YYYY-MM-DD
 	// Names the quotas of scans or pages and the add-ons that a later last day does not renew.
@@ -67,7 +67,7 @@ const renewalsMax = 1000
 func (s *Server) renewalRoutes() []route {
 	return []route{
 		{Method: "POST", Path: "/api/v1/renewals", Needs: access.Issuer, Handler: change(renew),
-			Summary: "Renew many entitlements at once, or preview that renewal"},
+			Summary: "Renew many licenses at once, or preview that renewal"},
 	}
 }
 
@@ -79,7 +79,7 @@ func renew(x *apiRequest, tx *store.Tx, in Renewal) (*Renewed, error) {
 		return nil, web.Invalid("months", "say how much longer they last, such as 12 months")
 	}
 	if in.Licenses != nil && len(in.Licenses) == 0 {
-		return nil, web.Invalid("licenses", "no license is chosen; choose at least one")
+		return nil, web.Invalid("licenses", "no license is selected; select at least one")
 	}
 	rows, err := in.due(x, tx)
 	if err != nil {
@@ -196,7 +196,7 @@ func (in *Renewal) due(x *apiRequest, tx *store.Tx) ([]store.Row[sale.Record], e
 	f.And("coalesce(doc ->> '$.trial', '') = ''")
 	rows, err := sale.Records.All(tx, f.String()+" ORDER BY expires, id LIMIT ?", append(f.Args, renewalsMax+1)...)
 	if len(rows) > renewalsMax {
-		return nil, web.Conflict("more than %d licenses expire until then; choose an earlier day, or one customer or article", renewalsMax)
+		return nil, web.Conflict("more than %d licenses expire until then; choose an earlier day, or one customer or template", renewalsMax)
 	}
 	return rows, err
 }

@@ -51,7 +51,7 @@ func TestNamesOfWhatIsSold(t *testing.T) {
 		b.call("PUT", "templates/"+c.article, `{"months": 12, "items": [`+c.items+`]}`, 200, nil)
 		b.call("POST", "entitlements", `{"customer": {"name": "Ada"}, "template": "`+c.article+`"}`, 201, &e)
 		if got := b.namesAfterRenewal(e); got != c.want {
-			t.Errorf("the article %s arrives as %s, want %s", c.article, got, c.want)
+			t.Errorf("the template %s arrives as %s, want %s", c.article, got, c.want)
 		}
 	}
 }

@@ -52,7 +52,7 @@ func (s *Server) auditRoutes() []route {
 		{Method: "GET", Path: "/api/v1/audit/export", Needs: access.Auditor,
 			Handler: plain(exportLog(store.Audit), jsonLines),
 			Costly:  true,
-			Summary: "Export the audit as it was written, oldest first"},
+			Summary: "Export the audit log as it was written, oldest first"},
 	}
 }
 

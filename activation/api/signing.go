@@ -19,7 +19,7 @@ type FileList struct {
 func (s *Server) fileRoutes() []route {
 	return []route{
 		{Method: "GET", Path: "/api/v1/entitlements/{license}/files", Needs: access.Auditor, Handler: view(listFiles),
-			Summary: "List the license files of an entitlement, newest first"},
+			Summary: "List the license files of a license, newest first"},
 		{Method: "GET", Path: "/api/v1/entitlements/{license}/files/{revision}", Needs: access.Support,
 			Handler: plain(downloadFile, plainText), Summary: "Download a license file; \"newest\" is a revision too"},
 	}

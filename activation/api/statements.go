@@ -55,7 +55,7 @@ func (s *Server) statementRoutes() []route {
 	return []route{
 		{Method: "GET", Path: "/api/v1/entitlements/{license}/statements", Needs: access.Auditor,
 			Handler: view(listStatements), Costly: true,
-			Summary: "Show an entitlement's usage, from the newest usage statements of its servers"},
+			Summary: "Show a license's usage, from the newest usage statements of its servers"},
 		{Method: "POST", Path: "/api/v1/entitlements/{license}/statements", Needs: access.Support,
 			Handler: finder(namedEntitlement).receiveStatement(), BodyMax: StatementMax,
 			Summary: "Check a usage statement against the last one, and keep it"},

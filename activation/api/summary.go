@@ -19,7 +19,7 @@ import (
 type Summary struct {
 	Version     string  `json:"version"`     // the version of muster-vendor that runs
 	Customers   int     `json:"customers"`   // how many customers are stored
-	States      []Count `json:"states"`      // the number of entitlements in each state
+	States      []Count `json:"states"`      // the number of licenses in each state
 	Expiring    int     `json:"expiring"`    // how many active licenses end within 30 days, without recurring ones
 	Unactivated int     `json:"unactivated"` // how many active licenses have no license file yet
 	// How many active licenses are unactivated, or hosted and without a first device.
@@ -28,17 +28,17 @@ type Summary struct {
 	Outgrown    int         `json:"outgrown"`
 	Undelivered int         `json:"undelivered"`           // how many deliveries were given up in the last 7 days
 	MailSet     bool        `json:"mailSet"`               // a mail server is set; without one, links are shown instead
-	MailRefused bool        `json:"mailRefused,omitempty"` // the mail server refused the login, and all mails wait
+	MailRefused bool        `json:"mailRefused,omitempty"` // the mail server refused the login, and all emails wait
 	Hosts       HostSummary `json:"hosts"`                 // the hosts that need attention
 	Signer      SignerState `json:"signer"`                // whether licenses can be signed
 	CustomerURL string      `json:"customerUrl"`           // the address of the customers' portal
-	Problems    []string    `json:"problems,omitempty"`    // the lasting problems of the server, each with its remedy
+	Problems    []string    `json:"problems,omitempty"`    // the health problems of the server, each with its remedy
 }
 
 // Count is how many entitlements have a state.
 type Count struct {
 	State State `json:"state"` // the state that is counted
-	Count int   `json:"count"` // how many entitlements have the state
+	Count int   `json:"count"` // how many licenses have the state
 }
 
 func (s *Server) summaryRoutes() []route {

@@ -37,7 +37,7 @@ type NewTrial struct {
 
 // TrialConfirmation shows that the mail has arrived.
 type TrialConfirmation struct {
-	Ticket string `json:"ticket"` // the end of the mailed link; it is valid for 24 hours
+	Ticket string `json:"ticket"` // the end of the emailed link; it is valid for 24 hours
 }
 
 // StartedTrial is the answer to a [TrialConfirmation].
@@ -80,7 +80,7 @@ func requestTrial(r *http.Request, in NewTrial) error {
 	asked := &sale.TrialRequest{Address: strings.TrimSpace(in.Mail), Source: web.SourceOf(r).String()}
 	parsed, err := netmail.ParseAddress(asked.Address)
 	if err != nil || parsed.Address != asked.Address || len(asked.Address) > trialAddressMax {
-		return web.Invalid("mail", "this is no mail address; give one such as maria@example.org")
+		return web.Invalid("mail", "this is no email address; give one such as maria@example.org")
 	}
 	select {
 	case x.trialSenders <- struct{}{}:
@@ -156,7 +156,7 @@ func (s *Server) ticketLetter(tx *store.Tx, r *sale.TrialRequest) (*outbound.Let
 }
 
 var trialMailsFail = problems.Lasting{
-	Kind: problems.Alerts, Subject: "trials", Urgent: true, Text: "the last visitor who asked for a trial got no mail",
+	Kind: problems.Alerts, Subject: "trials", Urgent: true, Text: "the last visitor who asked for a trial got no email",
 	Advice: `check the mail server with "muster-vendor test-messages", and ask for a trial yourself`,
 }
 
@@ -166,12 +166,12 @@ func (x *apiRequest) sendTicket(letter *outbound.Letter) error {
 		x.Problems.Remove(trialMailsFail)
 		return nil
 	}
-	x.notices.Tell(slog.LevelWarn, "trial mail", 1, "the mail that starts a trial was not sent", "error", err)
+	x.notices.Tell(slog.LevelWarn, "trial email", 1, "the email that starts a trial was not sent", "error", err)
 	if outbound.ConcernsRecipient(err) {
-		return web.Conflict("the mail could not be sent; check the address, or try again in an hour")
+		return web.Conflict("the email could not be sent; check the address, or try again in an hour")
 	}
 	x.Problems.Add(trialMailsFail)
-	return web.Conflict("the mail could not be sent: the vendor's mail server does not work; try again in an hour")
+	return web.Conflict("the email could not be sent: the vendor's mail server does not work; try again in an hour")
 }
 
 // trialTicket is the sealed part of the mailed link. Nothing else in the vault has its fields.

@@ -110,7 +110,7 @@ func (b *shopBed) mailed(words string, want int) {
 		}
 	}
 	if got != want {
-		b.t.Errorf("%d mails have %q, want %d", got, words, want)
+		b.t.Errorf("%d emails have %q, want %d", got, words, want)
 	}
 }
 
@@ -286,7 +286,7 @@ func TestCodeForARefusedAddress(t *testing.T) {
 	e := b.facts(1, `"customer": {"name": "Maria", "contacts": ["typo2@example.org"]}`, 200).Entitlement
 	b.pass(0)
 	b.pass(time.Hour)
-	b.undelivered("correct it, and mail the code again")
+	b.undelivered("correct it, and email the code again")
 	b.mailed("typo2", 0)
 	b.call("PATCH", "entitlements/"+e.License, `{"contacts": ["maria@example.org"]}`, 200, nil)
 	b.call("POST", "entitlements/"+e.License+"/code-mail", nil, 200, nil)

@@ -81,6 +81,9 @@ type verb struct {
 	note func(object map[string]any, answer []byte) string
 }
 
+// licenseGroup has the commands for sold licenses. Scripts also call it "entitlement", as the API does.
+const licenseGroup = "license"
+
 // group is a command that only holds others.
 type group struct {
 	use, short string
@@ -92,6 +95,9 @@ type group struct {
 func Add(root *cobra.Command, began func()) {
 	for _, g := range groups {
 		parent := cli.Parent(g.use, g.short)
+		if g.use == licenseGroup {
+			parent.Aliases = []string{"entitlement"}
+		}
 		for i := range g.verbs {
 			parent.AddCommand(g.verbs[i].command(g.use, began))
 		}

@@ -15,7 +15,7 @@ import (
 )
 
 // listedBy is the group of commands that lists the values of a flag.
-var listedBy = map[string]string{"license": "entitlement", "organization": "customer", "template": "template"}
+var listedBy = map[string]string{"license": licenseGroup, "organization": "customer", "template": "template"}
 
 // complete lets the Tab key offer what the verb "list" of a group shows: for the first argument of the group's verbs,
 // and for the flags in listedBy.

@@ -39,7 +39,7 @@ var logoGroup = group{"logo", "Set the logo of the customers' portal", []verb{
 	{use: "remove", short: "Remove the logo", method: "DELETE", path: "logo"},
 }}
 
-var linksGroup = group{"links", "Link the customers' pages and mails to your shop and support", []verb{
+var linksGroup = group{"links", "Link the customers' pages and emails to your shop and support", []verb{
 	{use: "show", short: "Show the links", method: "GET", path: "links"},
 	{use: "set", short: `Set links; "" removes one, and the others stay`, method: "PATCH", path: "links", fields: []field{
 		{"shop", "shop", text, "where customers buy and renew"},

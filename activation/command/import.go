@@ -21,7 +21,7 @@ import (
 )
 
 // tables say what the rows of an import are, by the group of commands that has one.
-var tables = map[string]string{"customer": "customers", "entitlement": "orders, also with new customers"}
+var tables = map[string]string{"customer": "customers", licenseGroup: "orders, also with new customers"}
 
 // tableImport is the command that sends a table. It is no verb: its request is no JSON.
 type tableImport struct {
@@ -42,7 +42,7 @@ func importCommand(group, what string, began func()) *cobra.Command {
 	f.BoolVar(&t.preview, "preview", false, "show each row as it would be imported, and change nothing")
 	f.String("header", "", "line of the titles, or none (default: it is looked for)")
 	f.String("columns", "", columnsHelp(group))
-	if group == "entitlement" {
+	if group == licenseGroup {
 		f.BoolVar(&t.noMail, "no-mail", false, "send no activation codes to the customers")
 	}
 	t.addFlags(f)
@@ -93,7 +93,11 @@ func (t *tableImport) show(c *cobra.Command, client *remote.Client, table []byte
 }
 
 func (t *tableImport) path(c *cobra.Command) string {
-	path := remote.Path(t.group+"-import") + remote.Query(c.Flags(), "header", "columns")
+	route := "customer-import"
+	if t.group == licenseGroup {
+		route = "entitlement-import"
+	}
+	path := remote.Path(route) + remote.Query(c.Flags(), "header", "columns")
 	if t.preview {
 		path += "&dryRun=yes"
 	}
@@ -110,7 +114,7 @@ func (t *tableImport) print(out io.Writer, done *api.Imported) error {
 	if t.preview {
 		outcome = "nothing is imported yet"
 		printColumns(w, done.Columns)
-		printPlanned(w, done.List, t.group == "entitlement")
+		printPlanned(w, done.List, t.group == licenseGroup)
 	} else if len(done.Unused) > 0 {
 		printCells(w, "columns that are not used: "+strings.Join(done.Unused, ", "))
 	}
@@ -120,7 +124,7 @@ func (t *tableImport) print(out io.Writer, done *api.Imported) error {
 	for _, doubt := range done.Doubts {
 		printCells(w, doubt+", or give --columns")
 	}
-	if t.group == "entitlement" {
+	if t.group == licenseGroup {
 		t.printSales(w, done)
 	}
 	fmt.Fprintf(w, "%s: %s, %d new, %d changed, %d unchanged, %d refused\n",
@@ -156,7 +160,7 @@ func printColumns(w io.Writer, columns []api.ImportedColumn) {
 // columnsHelp explains the flag --columns, with the names of all fields.
 func columnsHelp(group string) string {
 	fields, example := api.CustomerFields, "name,,contacts"
-	if group == "entitlement" {
+	if group == licenseGroup {
 		fields, example = api.OrderFields, "order,,contacts,template"
 	}
 	var names []string

@@ -62,8 +62,8 @@ func TestImportCountsMails(t *testing.T) {
 		"--to", "staff@example.com")
 	const orders = "Order no,Email,Article,Seats,Status\nA,li@example.org,pro,5,paid\nB,na@example.org,pro,5,failed\n"
 	wantIn(t, d.runs(orders, "entitlement", "import", "-", "--preview"),
-		"1 unpaid or refunded row is not sold", "1 mail with an activation code will go out; --no-mail sends none")
-	wantIn(t, d.runs(orders, "entitlement", "import", "-", "--no-mail"), "no mail will go out", "2 rows, 1 new")
+		"1 unpaid or refunded row is not sold", "1 email with an activation code will go out; --no-mail sends none")
+	wantIn(t, d.runs(orders, "entitlement", "import", "-", "--no-mail"), "no email will go out", "2 rows, 1 new")
 }
 
 func TestRepeatedTerms(t *testing.T) {

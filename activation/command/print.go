@@ -97,7 +97,7 @@ func plainField(name string, value json.RawMessage) string {
 	return text
 }
 
-// printObject prints the fields of an object in their order, one a line.
+// printObject prints the fields of an object in their order, one per line.
 func printObject(w *terminal.Table, indent string, object []byte) error {
 	return input.EachMember(object, func(name string, value json.RawMessage) error {
 		title := indent + pages.Words(name)

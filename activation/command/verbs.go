@@ -8,13 +8,13 @@ import (
 )
 
 var queryUsage = map[string]string{
-	"search":       "only those with words that begin with these, such as a name, a mail address, an id or a server UUID",
+	"search":       "only those with words that begin with these, such as a name, an email address, an id or a server UUID",
 	"state":        "only this state: draft, active, suspended, revoked or ended",
 	"show":         "only these: expiring, unactivated, unused (also hosted ones without a device), or waiting for their host",
-	"host":         "only the entitlements of this host",
+	"host":         "only the licenses of this host",
 	"for":          "kind of license: hosted, trials, servers or devices (default: servers, and a change also for devices)",
 	"fit":          "only this fit: full, outgrows, unused, fits or unknown",
-	"organization": "only this customer's entitlements",
+	"organization": "only this customer's licenses",
 	"before":       "continue before this number",
 	"limit":        "largest number of entries",
 	"format":       "csv for a table",
@@ -24,7 +24,7 @@ var queryUsage = map[string]string{
 var (
 	reason        = field{"reason", "reason", text, "why, for the customer and the history"}
 	quota         = field{"term", "terms", terms, "term of all items, such as Quota=50 (repeatable)"}
-	articles      = field{"articles", "articles", number, "how many of the article: each of its quotas counts so many times"}
+	articles      = field{"articles", "articles", number, "number of copies: it multiplies each quota of the template"}
 	orderNumber   = field{"order", "order", text, "number of the order in your shop"}
 	lastDay       = field{"last-day", "lastDay", text, "last day, such as 2027-12-31"}
 	serverVersion = field{"for", "serverVersion", text, "version of the customer's server, as its \"muster --version\" says: leave out terms that it does not know (default: any newer one)"}
@@ -46,7 +46,7 @@ var groups = []group{
 		{use: "remove CODE", short: "Remove a product", method: "DELETE", path: "products/%s",
 			asks: about("Remove the product %s? Its licenses go on.")},
 	}},
-	{"template", "Manage templates for new entitlements", []verb{
+	{"template", "Manage license templates", []verb{
 		{use: "list", short: "List the templates",
 			method: "GET", path: "templates",
 			rows:     "templates",
@@ -56,7 +56,7 @@ var groups = []group{
 			method: "PUT", path: "templates/%s", changes: "templates", key: "name", outdated: otherTemplate, fields: []field{
 				{"model", "model", text, issue.ModelNames() + "; it fills in what the items leave out"},
 				{"items", "items", items, "YAML file with Items, as for \"muster-vendor draft\", without Start and Expiry; - is standard input (required for a new one)"},
-				{"description", "description", text, "what the article is, for people"},
+				{"description", "description", text, "what the template is, for people"},
 				{"months", "months", number, "how long it lasts, such as 12"},
 				{"days", "days", number, "the time in days instead of months"},
 				{"support-months", "supportMonths", number, "how long there is support"},
@@ -71,7 +71,7 @@ var groups = []group{
 				hosted,
 			}},
 		{use: "remove NAME", short: "Remove a template", method: "DELETE", path: "templates/%s",
-			asks: about("Remove the template %s? Licenses that were sold go on.")},
+			asks: about("Remove the template %s? Licenses that were sold keep working.")},
 	}},
 	{"customer", "List, add, change, remove and erase customers", []verb{
 		{use: "list", short: "List or search customers, newest first",
@@ -80,10 +80,10 @@ var groups = []group{
 		{use: "set ORGANIZATION", short: "Make or change a customer",
 			method: "PUT", path: "customers/%s", fields: []field{
 				{"name", "name", text, "name for people (required)"},
-				{"contact", "contacts", list, "mail address that gets the mails about licenses (repeatable)"},
+				{"contact", "contacts", list, "email address that gets the emails about licenses (repeatable)"},
 				{"note", "note", text, "remark for your staff"},
 			}},
-		{use: "remove ORGANIZATION", short: "Remove a customer who has no entitlements",
+		{use: "remove ORGANIZATION", short: "Remove a customer who has no licenses",
 			method: "DELETE", path: "customers/%s", asks: aboutCustomer("Remove the customer %s?")},
 		{use: "erase ORGANIZATION", short: "Permanently erase name, addresses, notes and device names; licenses keep working",
 			method: "POST", path: "customers/%s/erasure", table: printErasure,
@@ -92,18 +92,18 @@ var groups = []group{
 		{use: "erasure ORGANIZATION", short: "Show whether the hosts have finished an erasure",
 			method: "GET", path: "customers/%s/erasure", table: printErasure},
 	}},
-	{"entitlement", "Manage entitlements, the purchases of customers", []verb{
-		{use: "list", short: "List or search entitlements, newest first",
+	{licenseGroup, "Manage the licenses that customers bought", []verb{
+		{use: "list", short: "List or search licenses, newest first",
 			method: "GET", path: "entitlements", query: []string{"search", "state", "show", "organization", "host", "before", "limit"},
 			rows:     "entitlements",
 			columns:  []string{"license", "customer", "state", "template", "revision", "lastDay", "order"},
 			optional: []string{"revision", "order", "template"}},
-		{use: "create", short: "Make an entitlement, and its customer if need be",
+		{use: "create", short: "Create a license, and its customer if needed",
 			method: "POST", path: "entitlements", check: sameCustomer, note: noteSold, fields: []field{
 				{"organization", "customer.organization", text, "id of the customer's organization"},
 				{"name", "customer.name", text, "name of a new customer"},
-				{"contact", "customer.contacts", list, "mail address, which finds or makes the customer (repeatable)"},
-				{"template", "template", text, "name of the article to sell"},
+				{"contact", "customer.contacts", list, "email address, which finds or makes the customer (repeatable)"},
+				{"template", "template", text, "name of the template to sell"},
 				articles,
 				quota,
 				{"items", "items", items, "YAML file with further or changed Items"},
@@ -111,7 +111,7 @@ var groups = []group{
 				{"first-day", "firstDay", text, "first day (default: today)"},
 				lastDay,
 				orderNumber,
-				{"line", "line", text, "names the line of the order, if it has the article twice"},
+				{"line", "line", text, "names the line of the order, if it has the template twice"},
 				{"license", "license", text, "id of the license (default: the date and a random part)"},
 				{"draft", "draft", truth, "don't hand it out yet"},
 				devices,
@@ -121,10 +121,10 @@ var groups = []group{
 			method: "GET", path: "usage", query: []string{"fit", "limit"}, rows: "usage",
 			columns:  []string{"license", "customer", "item", "quota", "used", "fit", "why", "renewal"},
 			optional: []string{"renewal", "item", "why"}},
-		{use: "show LICENSE", short: "Show an entitlement", method: "GET", path: "entitlements/%s"},
-		{use: "change LICENSE", short: "Change or renew an entitlement; an activated one gets its next license file",
+		{use: "show LICENSE", short: "Show a license", method: "GET", path: "entitlements/%s"},
+		{use: "change LICENSE", short: "Change or renew a license; an activated one gets its next license file",
 			method: "PATCH", path: "entitlements/%s", asks: aboutLicense(askChange), fields: []field{
-				{"template", "template", text, "another article; code, devices and the paid time stay"},
+				{"template", "template", text, "another template; code, devices and the paid time stay"},
 				articles,
 				quota,
 				{"items", "items", items, "YAML file with changed or further Items"},
@@ -133,7 +133,7 @@ var groups = []group{
 				{"months", "months", number, "renew it for so many months, or its updates if it has no end"},
 				{"canceled", "canceled", truth, "a recurring license ends with its paid day"},
 				{"order", "order", text, "replace the order number of the sale; your shop then no longer finds it by the old one"},
-				{"contact", "contacts", list, "address that gets its mails (repeatable; \"\": those of the customer)"},
+				{"contact", "contacts", list, "address that gets its emails (repeatable; \"\": those of the customer)"},
 				{"extend-trial", "extendTrial", truth, "15 days more, once"},
 				{"servers", "serversMax", number, "how many servers it may be activated for"},
 				devices,
@@ -143,7 +143,7 @@ var groups = []group{
 				{"preview", "preview", truth, "show what would change, and change nothing"},
 				reason,
 			}},
-		{use: "state LICENSE", short: "Hand out, suspend, revoke or end an entitlement",
+		{use: "state LICENSE", short: "Hand out, suspend, revoke or end a license",
 			method: "POST", path: "entitlements/%s/state", asks: aboutLicense(askState), fields: []field{
 				{"to", "state", text, "active, suspended, revoked or ended (required)"},
 				reason,
@@ -152,7 +152,7 @@ var groups = []group{
 			method: "GET", path: "entitlements/%s/code"},
 		{use: "new-code LICENSE", short: "Replace the activation code, and free all hosted seats",
 			method: "POST", path: "entitlements/%s/code", note: noteNotMailed, asks: aboutLicense(askNewCode)},
-		{use: "mail-code LICENSE", short: "Mail the activation code to the customer again",
+		{use: "mail-code LICENSE", short: "Email the activation code to the customer again",
 			method: "POST", path: "entitlements/%s/code-mail"},
 		{use: "activate LICENSE", short: "Activate for servers, or move to others",
 			method: "POST", path: "entitlements/%s/activation", fields: []field{
@@ -165,7 +165,7 @@ var groups = []group{
 		{use: "free-seat LICENSE", short: "Free a seat of a hosted license, also beyond its FreeCap",
 			method: "POST", path: "entitlements/%s/free-seat", asks: aboutLicense(askFreeSeat), fields: []field{
 				{"item", "item", text, "item id (required)"},
-				{"device", "device", text, "UUID of the device, as \"entitlement use\" shows it (required)"},
+				{"device", "device", text, "UUID of the device, as \"license use\" shows it (required)"},
 			}},
 		{use: "key LICENSE", short: "Show the license key of a hosted license", method: "GET", path: "entitlements/%s/key"},
 		{use: "move-to-host LICENSE", short: "Move a license from the customer's servers to a host of yours",
@@ -252,7 +252,7 @@ var groups = []group{
 		{use: "remove NAME", short: "Remove a webhook", method: "DELETE", path: "webhooks/%s",
 			asks: about("Remove the webhook %s? The server forgets its secret.")},
 	}},
-	{"mail", "Mail to customers: the server, and what it says", []verb{
+	{"mail", "Set the mail server, and the texts of emails to customers", []verb{
 		{use: "show", short: "Show the mail server", method: "GET", path: "mail"},
 		{use: "set", short: "Set the mail server; what you do not name stays",
 			method: "PUT", path: "mail", changes: "mail", outdated: otherServer, trust: true, fields: []field{
@@ -265,28 +265,28 @@ var groups = []group{
 				{"bcc", "bcc", text, "addresses for a blind copy"},
 				{"user", "user", text, "name to log in with"},
 				{"mail-password-file", "password", secret, "file with the password (default: asks; empty: none, or as it is)"},
-				{"oauth-token-url", "oauth.tokenUrl", text, "log in with OAuth, as Microsoft 365 wants it; the password is the application's secret"},
+				{"oauth-token-url", "oauth.tokenUrl", text, "log in with OAuth, for Microsoft 365; the password is the application's secret"},
 				{"oauth-client-id", "oauth.clientId", text, "id of the application"},
 				{"oauth-scope", "oauth.scope", text, "scope to ask for (default: that of Microsoft 365)"},
 			}},
-		{use: "remove", short: "Mail nothing any more", method: "DELETE", path: "mail"},
-		{use: "texts", short: "Show what customers are mailed, and the placeholders; --json has the whole texts",
+		{use: "remove", short: "Stop sending emails", method: "DELETE", path: "mail"},
+		{use: "texts", short: "Show the emails that customers get, and the placeholders; --json has the whole texts",
 			method: "GET", path: "mail-texts", query: []string{"for"}},
-		{use: "set-text EVENT", short: "Mail your own words at an event",
+		{use: "set-text EVENT", short: "Set your own email text for an event",
 			method: "PUT", path: "mail-texts/%s", query: []string{"for"}, fields: []field{
 				{"subject", "subject", text, "subject (required)"},
 				{"text-file", "text", textFile, "file with the text (required)"},
 			}},
-		{use: "reset-text EVENT", short: "Mail the original words again",
+		{use: "reset-text EVENT", short: "Restore the original email text",
 			method: "DELETE", path: "mail-texts/%s", query: []string{"for"}},
 	}},
 }
 
 var single = []verb{
-	{use: "status", short: "Show how the activation server stands", method: "GET", path: "summary"},
+	{use: "status", short: "Show the state of the activation server", method: "GET", path: "summary"},
 	{use: "login-link ACCOUNT", short: "Make a link that logs in to the staff's portal once, without a password",
 		method: "POST", path: "accounts/%s/login-link", portalPath: "path"},
-	{use: "renew", short: "Renew many entitlements at once",
+	{use: "renew", short: "Renew many licenses at once",
 		method: "POST", path: "renewals", asks: askRenewal,
 		rows: "entitlements", columns: []string{"license", "customer", "before", "after", "note"},
 		others: "leftOut", otherColumns: []string{"license", "customer", "lastDay", "why"}, fields: []field{
@@ -302,7 +302,7 @@ var single = []verb{
 	{use: "messages", short: "List the messages to customers, staff and webhooks, newest first",
 		method: "GET", path: "messages", query: []string{"before", "limit"},
 		rows: "messages", columns: []string{"time", "text", "deliveries"}},
-	{use: "test-messages", short: "Send a test to every webhook and to the staff's mail address",
+	{use: "test-messages", short: "Send a test to every webhook and to the staff's email address",
 		method: "POST", path: "messages/test"},
 	{use: "audit", short: "List who changed what, newest first",
 		method: "GET", path: "audit", query: []string{"before", "limit"},
@@ -354,5 +354,5 @@ func otherServer(before, object map[string]any) {
 var devices = field{"devices", "devices", truth, "it is for single devices without a server: device licenses"}
 
 func noteNotMailed(map[string]any, []byte) string {
-	return "Note: the customer does not have the new code yet. \"entitlement mail-code\" sends it.\n"
+	return "Note: the customer does not have the new code yet. \"license mail-code\" sends it.\n"
 }

@@ -101,7 +101,7 @@ var functions = template.FuncMap{
 		if most == 1 {
 			return "Paste it as it is."
 		}
-		return fmt.Sprintf("Paste it as it is. For a cluster, give the UUIDs of all its servers, up to %d, one a line.", most)
+		return fmt.Sprintf("Paste it as it is. For a cluster, give the UUIDs of all its servers, up to %d, one per line.", most)
 	},
 }
 

@@ -250,7 +250,7 @@ func TestQuotaMailAfterAMove(t *testing.T) {
 	b.scan(b.licensed(b.key(e), ""), 10)
 	b.check("host1")
 	if !b.hasMessage(outbox.QuotaLow, "80 % of the quota of item "+Item) {
-		t.Error("80 of 100 scans are used, and the buyer gets no mail")
+		t.Error("80 of 100 scans are used, and the buyer gets no email")
 	}
 }
 

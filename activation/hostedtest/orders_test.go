@@ -110,7 +110,7 @@ func TestTrialIsBoughtInThePortal(t *testing.T) {
 	b.Holds(`document.querySelector("#recurring").checked`)
 	shoot(b, "recurring-article", 1280)
 	b.Click(`form:has(#recurring) .btn-primary`)
-	b.Sees("The article is saved")
+	b.Sees("The template is saved")
 
 	change := func() {
 		b.Click(`form:has(#sale) .btn-primary`)
@@ -128,7 +128,7 @@ func TestTrialIsBoughtInThePortal(t *testing.T) {
 	paid := bed.checkIn(pc, protocol.OK)
 	b.Open(e.Link)
 	b.Sees("Pro for 2 devices")
-	b.Sees("goes on by itself")
+	b.Sees("renews automatically")
 	shoot(b, "subscriber", 390)
 
 	b.Open("entitlements/" + e.License)

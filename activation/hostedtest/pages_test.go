@@ -161,10 +161,10 @@ func TestStaffTour(t *testing.T) {
 	browsertest.Eval[string](b, `document.querySelector("#template-for").value = "hosted"`)
 	browsertest.Eval[string](b, `document.querySelector("#template-model").value = "floating"`)
 	b.Click("details[open] form[action='catalog/templates'] > button.btn-primary")
-	b.Sees("The article is saved.")
+	b.Sees("The template is saved.")
 	e := bed.sold("Team", "it@example.org", "Quota", "3")
 	if !e.Hosted || e.MovesMax != 0 {
-		t.Errorf("the new article sells %+v, want a hosted license without moves", e)
+		t.Errorf("the new template sells %+v, want a hosted license without moves", e)
 	}
 	bed.licensed(bed.key(e), "lab-7")
 	b.Open("entitlements/" + e.License)

@@ -93,7 +93,7 @@ func (b *trialBed) days(n int) { b.ahead.Add(int64(n) * int64(24*time.Hour)) }
 func TestTrialNeedsItsLink(t *testing.T) {
 	b := newTrialBed(t)
 	for _, wrong := range []string{"", "a@example.org, b@example.org", "A <a@example.org>", `"a;b"@example.org`} {
-		b.refused(b.ask(wrong), "invalid", "no mail address")
+		b.refused(b.ask(wrong), "invalid", "no email address")
 	}
 	b.must(b.ask(visitor))
 	if found := traces.InDir(t, b.Data(), "zenobia"); len(found) > 0 || b.check("host1").Items != 0 {
@@ -122,7 +122,7 @@ func TestMailboxGetsOneTrial(t *testing.T) {
 	_, err := b.confirm()
 	b.refused(err, "conflict", "has had its trial")
 	_, err = b.exchange(first.Code)
-	b.refused(err, "ended", "with the same mail address")
+	b.refused(err, "ended", "with the same email address")
 	b.buy("A-1", "perpetual", "", visitor)
 	b.licensed(b.key(first), "")
 }
@@ -280,7 +280,7 @@ func TestTrialFloodDelaysNoSale(t *testing.T) {
 	close(release)
 	flood.Wait()
 	if n := len(b.tickets()); !mailed || n > 10 {
-		t.Errorf("the buyer's mail came: %v; visitors got %d mails, want at most 10", mailed, n)
+		t.Errorf("the buyer's email came: %v; visitors got %d emails, want at most 10", mailed, n)
 	}
 }
 
@@ -295,7 +295,7 @@ func TestTrialTour(t *testing.T) {
 	b.Sees("Try PhotoFix for 14 days")
 	shoot(b, "trial-offer", 390)
 	b.Fill(`[name="mail"]`, visitor+"\r")
-	b.Sees("Check your mail")
+	b.Sees("Check your email")
 	b.Open("trial/" + bed.tickets()[0])
 	b.Click("#start-trial")
 	b.Sees("Your trial of PhotoFix")
@@ -306,6 +306,6 @@ func TestTrialTour(t *testing.T) {
 	shoot(b, "trial-page", 390)
 	proof.Eventually(t.Context(), func() bool { return bed.box.with(code) != "" })
 	if mail := bed.box.with(code); !strings.Contains(mail, "Your trial has begun") || !strings.Contains(mail, "shop.example") {
-		t.Errorf("the mail lacks the trial or the shop: %s", mail)
+		t.Errorf("the email lacks the trial or the shop: %s", mail)
 	}
 }

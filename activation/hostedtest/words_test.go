@@ -237,8 +237,8 @@ func TestWordsOfEachModel(t *testing.T) {
 	}
 	r := b.reader()
 	for _, s := range sales {
-		proof.Until(t, "the mail of a sale", func() bool { return box.with(s.Code) != "" })
-		b.says("the mail of "+s.model, box.with(s.Code), "- "+s.sentence+"\r\n", "PhotoFix "+s.model+" from Acme Inc")
+		proof.Until(t, "the email of a sale", func() bool { return box.with(s.Code) != "" })
+		b.says("the email of "+s.model, box.with(s.Code), "- "+s.sentence+"\r\n", "PhotoFix "+s.model+" from Acme Inc")
 		r.reads(s, s.sentence, "[good: active]")
 		if s.Hosted {
 			r.fill(s)

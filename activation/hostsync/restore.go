@@ -169,7 +169,7 @@ func allCompared(tx *store.Tx, host string) (known bool, err error) {
 // errHostHasNewer is the outcome of a delivery that is held back.
 var errHostHasNewer = errors.New("the host has a newer license file, which may be a refund or a move that a restore " +
 	"has lost; look at the license on the host and enter that change again, or replace the file with " +
-	"\"muster-vendor entitlement change --overwrite-host\"")
+	"\"muster-vendor license change --overwrite-host\"")
 
 // followNewer lets the next file follow a newer one of the host, if that undoes nothing, the shop's facts have
 // caught up, or the staff have confirmed it.

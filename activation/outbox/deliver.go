@@ -306,7 +306,7 @@ func (o *Outbox) usableMail(tx *store.Tx) (*outbound.Mail, error) {
 // pause holds back all mails after a refused login. The delivery that was tried, if any, stays due.
 func (o *Outbox) pause(ctx context.Context, d *store.Row[Delivery], refused *loginError) error {
 	now := o.now() / 1e9
-	o.log.Error("the mail server refused the login; mails wait for an hour, or until its settings are saved again", "error", refused)
+	o.log.Error("the mail server refused the login; emails wait for an hour, or until its settings are saved again", "error", refused)
 	return o.store.Write(ctx, func(tx *store.Tx) error {
 		server, err := MailOf(tx)
 		if err != nil || server == nil || *server != refused.server {
@@ -315,7 +315,7 @@ func (o *Outbox) pause(ctx context.Context, d *store.Row[Delivery], refused *log
 		if err := tx.Set(refusalSetting, Refusal{now + loginAgain, refused.Error()}); err != nil || d == nil {
 			return err
 		}
-		d.V.Last, d.V.Error = now, fmt.Sprintf("%v; all mails wait", refused)
+		d.V.Last, d.V.Error = now, fmt.Sprintf("%v; all emails wait", refused)
 		return deliveries.Put(tx, d)
 	})
 }

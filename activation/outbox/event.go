@@ -46,7 +46,7 @@ type Event struct {
 	At      int64           `json:"at"` // unix seconds
 	License string          `json:"license,omitempty"`
 	Text    string          `json:"text"`           // what happened, in a sentence
-	Data    json.RawMessage `json:"data,omitempty"` // the entitlement as the API shows it
+	Data    json.RawMessage `json:"data,omitempty"` // the license as the API shows it
 }
 
 // Delivery is the way of an event to one receiver, as it is stored.
@@ -128,13 +128,13 @@ type Message struct {
 	Time       time.Time        `json:"time"`                 // when it happened
 	License    string           `json:"license,omitempty"`    // the id of the license that it is about
 	Text       string           `json:"text"`                 // the event in words
-	Data       json.RawMessage  `json:"data,omitempty"`       // the entitlement, as GET entitlements/{license} shows it
+	Data       json.RawMessage  `json:"data,omitempty"`       // the license, as GET entitlements/{license} shows it
 	Deliveries []DeliveryResult `json:"deliveries,omitempty"` // one for each receiver; missing in the body of a webhook
 }
 
 // DeliveryResult says what became of a delivery.
 type DeliveryResult struct {
-	To       string         `json:"to"`              // name of the webhook, or mail address
+	To       string         `json:"to"`              // name of the webhook, or email address
 	State    outbound.State `json:"state"`           // how far the delivery is
 	Attempts int            `json:"attempts"`        // how often it was tried
 	Last     time.Time      `json:"last,omitzero"`   // when it was last tried

@@ -33,7 +33,7 @@ var ownFields = map[string]string{
 type itemRow struct {
 	Number int // from 1
 	Item   signer.Terms
-	Others string // the terms without a field, one a line
+	Others string // the terms without a field, one per line
 	Spare  bool   // the article has no such item yet
 }
 
@@ -93,7 +93,7 @@ func fillItems(t *api.Template, form url.Values) error {
 		}
 	}
 	if len(t.Items) == 0 {
-		return invalidField("", "An article needs at least one item. Keep one, or remove the whole article.")
+		return invalidField("", "A template needs at least one item. Keep one, or remove the whole template.")
 	}
 	giveIDs(t.Items)
 	if !model.Gives(machineTerm, bound) {

@@ -36,7 +36,7 @@ func (x *pageRequest) buyer(form url.Values) (api.Customer, error) {
 	case err != nil:
 		return api.Customer{}, err
 	case chosen != nil && len(contacts) > 0 && !slices.ContainsFunc(contacts, chosen.HasMail):
-		return api.Customer{}, buyerProblem("contacts", "%s does not have this mail address. "+
+		return api.Customer{}, buyerProblem("contacts", "%s does not have this email address. "+
 			"Leave it empty to sell to this customer, or type a name alone for a new one.", choiceOf(chosen))
 	case chosen != nil:
 		return api.Customer{Organization: chosen.Organization, Contacts: contacts}, nil
@@ -65,7 +65,7 @@ func (x *pageRequest) askIfNamesake(c *api.Customer) error {
 	if err != nil || len(same) == 0 || slices.ContainsFunc(same, hasMail) {
 		return err
 	}
-	return buyerProblem(namesakeField, "%s has this name, but not this mail address. For the same customer, choose "+
+	return buyerProblem(namesakeField, "%s has this name, but not this email address. For the same customer, choose "+
 		"that one from the list and leave the address empty. For a new one, tick “This is a new customer”.",
 		choiceOf(&same[0]))
 }

@@ -168,7 +168,7 @@ func setTemplate(x *pageRequest) error {
 		for i, warning := range saved.Warnings {
 			saved.Warnings[i] = pages.Sentence(warning)
 		}
-		return x.Done("catalog", "The article is saved.", saved.Warnings...)
+		return x.Done("catalog", "The template is saved.", saved.Warnings...)
 	})
 }
 

@@ -147,12 +147,12 @@ func sortableColumn(list, title, name string, query url.Values) column {
 }
 
 func customerColumns(query url.Values) []column {
-	return []column{sortableColumn("customers", "Customer", "name", query), sortableColumn("customers", "Number", "organization", query), {Title: "Mail addresses"}}
+	return []column{sortableColumn("customers", "Customer", "name", query), sortableColumn("customers", "Number", "organization", query), {Title: "Email addresses"}}
 }
 
 // entitlementColumns are the columns of a list of entitlements; nil: it can't be sorted.
 func entitlementColumns(query url.Values) []column {
-	list := []column{{Title: "License"}, {Title: "Customer"}, {Title: "State"}, {Title: "Last day"}, {Title: "Activated"}}
+	list := []column{{Title: "License"}, {Title: "Customer"}, {Title: "State"}, {Title: "Valid until"}, {Title: "Activated"}}
 	if query != nil {
 		for i, name := range []string{"license", "customer", "state", "lastDay"} {
 			list[i] = sortableColumn("entitlements", list[i].Title, name, query)

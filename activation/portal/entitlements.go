@@ -58,7 +58,7 @@ func listEntitlements(x *pageRequest) error {
 }
 
 // termsIn are the terms in a field, as people type them: "Name: value" or, as on the command line,
-// "Name=value", one a line.
+// "Name=value", one per line.
 func termsIn(form url.Values, field string) (signer.Terms, error) {
 	terms := signer.Terms{}
 	for line := range strings.Lines(form.Get(field)) {
@@ -308,7 +308,7 @@ func mailCode(x *pageRequest) error {
 		if err := x.api.Change(http.MethodPost, path+"/code-mail", nil, &sent); err != nil {
 			return err
 		}
-		return x.Done(path, "The code is being mailed to "+words.Joined(sent.To, "and")+".")
+		return x.Done(path, "The code is being emailed to "+words.Joined(sent.To, "and")+".")
 	})
 }
 

@@ -25,7 +25,7 @@ const (
 // settings is all the rest.
 var settings = pages.Section{Path: "settings", Title: "Settings", Icon: "settings", Tabs: []pages.Section{
 	{Path: "messages", Title: "Messages", Icon: "mail",
-		Purpose: "The mail server, your mails to customers, and webhooks for your shop."},
+		Purpose: "The mail server, your emails to customers, and webhooks for your shop."},
 	{Path: logoPath, Title: "Logo and links", Icon: "world",
 		Purpose: "How your customers’ pages show you."},
 	{Path: "signer", Title: "Signing key", Icon: "key",
@@ -34,7 +34,7 @@ var settings = pages.Section{Path: "settings", Title: "Settings", Icon: "setting
 		Purpose: "All customers, licenses and the signing key in one file."},
 	{Path: "security", Title: "Security", Icon: "shield-lock",
 		Purpose: "Your password, the accounts of your staff, and API tokens."},
-	{Path: "audit", Title: "Audit", Icon: "history",
+	{Path: "audit", Title: "Audit log", Icon: "history",
 		Purpose: "Who changed what."},
 }}
 

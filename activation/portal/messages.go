@@ -82,7 +82,7 @@ func (x *pageRequest) textKind() string {
 func occasion(event outbox.Type) string {
 	return map[outbox.Type]string{
 		outbox.Created: "When a license is sold", outbox.Issued: "When a license is renewed or changed",
-		outbox.Expiring: "Before a license ends", outbox.Requested: "When the code is mailed again",
+		outbox.Expiring: "Before a license ends", outbox.Requested: "When the code is emailed again",
 		outbox.QuotaLow: "When 80 % of the quota is used", outbox.QuotaUsedUp: "When the quota is used up",
 		"trial.requested": "When a visitor asks for a trial",
 	}[event]
@@ -132,7 +132,7 @@ func setMail(x *pageRequest) error {
 		if err := x.api.Change(http.MethodPut, "mail", in, nil); err != nil {
 			return err
 		}
-		return x.Done("messages", "The mail server is saved. Customers are mailed from now on.")
+		return x.Done("messages", "The mail server is saved. Customers now get emails.")
 	})
 }
 
@@ -140,7 +140,7 @@ func removeMail(x *pageRequest) error {
 	if err := x.api.Change(http.MethodDelete, "mail", nil, nil); err != nil {
 		return err
 	}
-	return x.Done("messages", "Nothing is mailed any more.")
+	return x.Done("messages", "Emails are no longer sent.")
 }
 
 func setMailText(x *pageRequest) error {
@@ -150,7 +150,7 @@ func setMailText(x *pageRequest) error {
 		if err := x.api.Change(http.MethodPut, pages.At("mail-texts", event)+x.textKind(), in, nil); err != nil {
 			return err
 		}
-		return x.Done("messages"+x.textKind(), "The text is saved. Mails have it from now on.")
+		return x.Done("messages"+x.textKind(), "The text is saved. New emails use it.")
 	})
 }
 
@@ -158,7 +158,7 @@ func resetMailText(x *pageRequest) error {
 	if err := x.api.Change(http.MethodDelete, pages.At("mail-texts", x.R.PathValue("event"))+x.textKind(), nil, nil); err != nil {
 		return err
 	}
-	return x.Done("messages"+x.textKind(), "Mails have the original text again.")
+	return x.Done("messages"+x.textKind(), "The original text is restored.")
 }
 
 func webhookOf(list []outbox.Webhook, name string) (w outbox.Webhook, found bool) {

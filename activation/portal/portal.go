@@ -88,7 +88,7 @@ func functions(now func() time.Time) template.FuncMap {
 		"dates": itemwords.Dates, "version": issue.VersionOf, "numberOrNone": numberOrNone, "counted": counted,
 		"fit": fitBadge, "nextStates": nextStates, "mailValue": mailValue, "occasion": occasion,
 		"itemRows": itemRows, "chargeWays": chargeWays, "articleItem": articleItem, "modelOf": modelOf,
-		"models": func() []issue.Model { return issue.Models }, "anyBound": anyBound, "machineNeeds": machineNeeds,
+		"models": func() []issue.Model { return issue.Models }, "anyBound": anyBound,
 		"soldQuota": soldQuota, "changedQuota": changedQuota, "renewalDraft": renewalDraft, "lasting": lasting,
 		"itemSentence": itemSentence, "entitlementColumns": entitlementColumns, "leftOutSentence": leftOutSentence,
 	}
@@ -129,9 +129,9 @@ func (p *Portal) serve(open bool, handle handler) http.HandlerFunc {
 
 // deeds describe the kinds of audit entries in words.
 var deeds = map[string]string{
-	"product.set": "set the product", "product.remove": "removed the product", "template.set": "set the article", "template.remove": "removed the article",
+	"product.set": "set the product", "product.remove": "removed the product", "template.set": "set the template", "template.remove": "removed the template",
 	"customer.set": "set the customer", "customer.remove": "removed the customer", "customer.erase": "erased the customer",
-	"entitlement.create": "sold the license", "entitlement.change": "changed the license", "entitlement.code": "looked at, mailed or replaced the code of",
+	"entitlement.create": "sold the license", "entitlement.change": "changed the license", "entitlement.code": "looked at, emailed or replaced the code of",
 	"license.activated": "activated the license", "license.moved": "moved the license", "license.added": "added a server to the license", "license.device": "issued a device license of",
 	"account.set": "set the account", "account.remove": "removed the account", "account.password": "changed the password of", "account.login": "changed how to log in as",
 	"account.login-link": "made a login link for the account",
@@ -142,7 +142,7 @@ var deeds = map[string]string{
 	"host.set": "connected the host", "host.change": "closed or opened the host", "host.remove": "removed the host",
 	"logo.set": "set the", "logo.remove": "removed the", "links.set": "set the",
 	"license.free-seat": "freed a seat of the license", "entitlement.key": "looked at the license key of",
-	"mail-text.set": "changed the mail text", "mail-text.reset": "put back the original mail text", "statement.keep": "kept a usage statement of the server",
+	"mail-text.set": "changed the email text", "mail-text.reset": "put back the original email text", "statement.keep": "kept a usage statement of the server",
 }
 
 func showAudit(x *pageRequest) error {

@@ -35,8 +35,8 @@ var places = []pages.Place[access.Role]{
 		Words: "customers licenses orders csv excel spreadsheet upload"},
 	{Name: "Export a table", Path: "tables", Needs: access.Auditor,
 		Words: "customers licenses csv excel spreadsheet download"},
-	{Name: "Articles of the price list", Path: "catalog#templates-title", Needs: access.Auditor,
-		Words: "add templates"},
+	{Name: "Templates", Path: "catalog#templates-title", Needs: access.Auditor,
+		Words: "add articles price list"},
 	{Name: "Add a host", Path: "hosts#new-host", Needs: access.Owner,
 		Words: "hosted hosting server individuals cloud"},
 	{Name: "Your logo", Path: logoPath, Needs: access.Owner,
@@ -44,9 +44,9 @@ var places = []pages.Place[access.Role]{
 	{Name: "Links for your customers", Path: logoPath + "#links-title", Needs: access.Owner,
 		Words: "shop billing support privacy"},
 	{Name: "Set the mail server", Path: "messages#mail-title", Needs: access.Owner,
-		Words: "e-mail email smtp sender"},
-	{Name: "Mails to customers", Path: "messages#texts-title", Needs: access.Auditor,
-		Words: "e-mail email texts letters placeholders"},
+		Words: "e-mail smtp sender"},
+	{Name: "Emails to customers", Path: "messages#texts-title", Needs: access.Auditor,
+		Words: "mails e-mail texts letters placeholders"},
 	{Name: "Webhooks", Path: "messages#hooks-title", Needs: access.Auditor,
 		Words: "shop erp events"},
 	{Name: "Change your password", Path: "security#own-title", Needs: access.Auditor,
@@ -82,7 +82,7 @@ func search(x *pageRequest, manual *help.Help) error {
 		return err
 	}
 	tasks := pages.Found{Title: "Tasks", List: pages.PlacesFor(text, places, access.Role(x.Who.Role).Holds)}
-	found := []pages.Found{tasks, {Title: "Customers"}, {Title: "Licenses"}, {Title: "Articles"}, {Title: "Products"}}
+	found := []pages.Found{tasks, {Title: "Customers"}, {Title: "Licenses"}, {Title: "Templates"}, {Title: "Products"}}
 	add := func(kind int, name, more, path string) {
 		found[kind].List = append(found[kind].List, pages.Finding{Name: name, More: more, Path: path})
 	}

@@ -160,7 +160,7 @@ func (x *pageRequest) soldItems(form url.Values) ([]signer.Terms, error) {
 	}
 	if of := form.Get("quotasOf"); of != "" && of != form.Get("template") {
 		maps.DeleteFunc(form, func(name string, _ []string) bool { return isQuota(name) })
-		return nil, pages.Problem(http.StatusUnprocessableEntity, "invalid", "", "The quantities were those of another article. Check them, and sell the license again.")
+		return nil, pages.Problem(http.StatusUnprocessableEntity, "invalid", "", "The quantities were those of another template. Check them, and sell the license again.")
 	}
 	items := catalog.Templates[i].Items
 	quotas, err := quotasIn(form, quotasOf(products, items))
@@ -253,11 +253,6 @@ func machineAsked(form url.Values) string {
 func bindsMachines(item signer.Terms) bool {
 	way, err := license.ParseChargeWay(item["ChargeWay"])
 	return err == nil && license.Item{ChargeWay: way, Deployment: item["Deployment"]}.BindsMachines()
-}
-
-// machineNeeds is the version that servers need for the term.
-func machineNeeds() string {
-	return issue.Needs{Release: license.Since(machineTerm).String()}.Version()
 }
 
 // knowsMachine reports whether the customer's server knows the term, by its version. The API refuses what is no version.

@@ -73,7 +73,7 @@ func TestRenewalIsForThePaidItems(t *testing.T) {
 		s.want("its last day", e.LastDay, e.Items[0]["Expiry"][:len(time.DateOnly)])
 	}
 	e := s.amend(s.sell(lapsed+", "+plugIn("9999-12-31")), `"months": 1`)
-	s.want("ordered with the article", lastDays(e), "app 2027-01-30, plug-in 9999-12-31")
+	s.want("ordered with the template", lastDays(e), "app 2027-01-30, plug-in 9999-12-31")
 }
 
 func TestPaymentsPassThePlugInsLastDay(t *testing.T) {
@@ -116,7 +116,7 @@ func TestItemForTheNextYearIsNoAddOn(t *testing.T) {
 	e := s.amend(s.sell(`"template": "bundle"`), `"items": [{"ItemId": "ocr-2028", "Product": "DBR", "ChargeWay": "page",
 		"Quota": 5000, "Start": "2027-12-31", "Expiry": "2028-12-30"}]`)
 	s.want("the last day", e.LastDay, "2028-12-30")
-	s.want("of two articles", s.amend(e, `"articles": 2`).Items[2]["Quota"], "10000")
+	s.want("of two templates", s.amend(e, `"articles": 2`).Items[2]["Quota"], "10000")
 }
 
 func TestAddOnTakesThePlaceOfARevokedArticle(t *testing.T) {

@@ -16,7 +16,7 @@ import (
 
 // A license can change its article [SALE-5].
 
-// changeArticle follows the template and the number of articles in an amendment. lastDay is for an article that does
+// changeArticle follows the template and the number of copies in an amendment. lastDay is for an article that does
 // not say how long it lasts.
 func (e *Record) changeArticle(tx *store.Tx, a *Amendment, lastDay string, at int64) error {
 	if a.Template == "" || a.Template == e.Template {
@@ -40,7 +40,7 @@ func (e *Record) changeArticle(tx *store.Tx, a *Amendment, lastDay string, at in
 func (e *Record) adviseTrial(err error) error {
 	fault, ofTerms := errors.AsType[*license.Error](err)
 	if ofTerms && e.Trial != "" && (fault.Field == "Expiry" || fault.Field == "Trial") {
-		return fmt.Errorf("%w; to keep the code, change its article", err)
+		return fmt.Errorf("%w; to keep the code, change its template", err)
 	}
 	return err
 }
@@ -49,7 +49,7 @@ func (e *Record) adviseTrial(err error) error {
 // after a trial, and if only one of the articles is perpetual.
 func (e *Record) asArticle(tx *store.Tx, t *Template, a *Amendment, lastDay string, at int64) (*Record, error) {
 	if t.Trial && e.Trial == "" {
-		return nil, web.Invalid("template", "article %s is a trial, and license %s was bought; sell the trial by itself",
+		return nil, web.Invalid("template", "template %s is a trial, and license %s was bought; sell the trial by itself",
 			t.Name, e.License)
 	}
 	order, err := e.quantityFor(t, a)
@@ -84,7 +84,7 @@ func (e *Record) become(next *Record, at int64) error {
 	e.Retired = without(former, slices.Concat(next.Items, addOns))
 	ends := slices.ContainsFunc(e.Items, func(item signer.Terms) bool { return hasItem(e.Retired, item["ItemId"]) })
 	if ends && e.Devices && e.Revision > 0 && e.Trial == "" {
-		return web.Conflict("license %s has device licenses, which article %s would not count; sell a new license",
+		return web.Conflict("license %s has device licenses, which template %s would not count; sell a new license",
 			e.License, next.Template)
 	}
 	e.First, e.Template, e.Articles, e.Recurring = e.OrderedAs(), next.Template, next.Articles, next.Recurring

@@ -53,7 +53,7 @@ func TestTrialIsExtendedOnlyOnce(t *testing.T) {
 	s := newShop(t)
 	do(s, s.PutTemplate, article("trial-pro", testArticles["trial"]+`, "Modules": "Pro"`))
 	e := s.sell(`"template": "trial", "firstDay": "2026-12-31"`)
-	refuse(s, s.amending(e), `"months": 1`, "to keep the code, change its article")
+	refuse(s, s.amending(e), `"months": 1`, "to keep the code, change its template")
 	s.amend(e, `"extendTrial": true`)
 	e = s.amend(e, `"template": "trial-pro"`)
 	s.want("as another trial", spaced(e.Trial, e.LastDay), "extended 2027-02-13")

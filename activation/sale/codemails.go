@@ -12,10 +12,10 @@ import (
 // sale until one of its addresses has got the code. The reasons name no address, since they go into the staff's mails.
 
 const (
-	mailWaits = "the mail with its code has not left yet, and is tried again every hour; check the mail server " +
+	mailWaits = "the email with its code has not left yet, and is tried again every hour; check the mail server " +
 		"and the daily limit of its account"
-	addressRefused = "the mail server has refused the buyer's address; correct it, and mail the code again"
-	mailRemoved    = "the mail server was removed before the code was sent; set one, and mail the code again"
+	addressRefused = "the mail server has refused the buyer's address; correct it, and email the code again"
+	mailRemoved    = "the mail server was removed before the code was sent; set one, and email the code again"
 )
 
 // awaitCodeMail is part of the change that queues the mail. Without a mail server, the vendor hands the code over.

@@ -32,14 +32,14 @@ func TestPaidLicenseIsUndeliveredUntilItsCodeIsMailed(t *testing.T) {
 	s.tryMail(e, outbox.Created, outbound.ErrGone)
 	s.want("the reason without a mail server", s.undelivered()[0].Reason, mailRemoved)
 	s.tryMail(e, outbox.Expiring, nil)
-	s.want("after a mail without the code", s.undeliveredNames(), "license "+e.License)
+	s.want("after an email without the code", s.undeliveredNames(), "license "+e.License)
 	s.tryMail(e, outbox.Requested, nil)
-	s.want("after a mail with the code", s.undeliveredNames(), "")
+	s.want("after an email with the code", s.undeliveredNames(), "")
 }
 
 func TestDismissalGivesUpTheMailWithTheCode(t *testing.T) {
 	s := newShop(t)
 	s.tryMail(s.sell(`"template": "monthly"`), outbox.Created, errors.New("no answer"))
 	s.write(s.dismissing(s.undelivered()[0]))
-	s.want("the mail", s.column("SELECT state FROM deliveries"), string(outbound.Failed))
+	s.want("the email", s.column("SELECT state FROM deliveries"), string(outbound.Failed))
 }

@@ -15,12 +15,12 @@ import (
 // Customer is a buyer of licenses.
 type Customer struct {
 	// The customer number, OrganizationID in license files: 1 to 32 of A-Z a-z 0-9 _ -. A sale without one finds the
-	// customer by name and mail address, or assigns a number. PUT takes it from the path.
+	// customer by name and email address, or assigns a number. PUT takes it from the path.
 	Organization string `json:"organization" api:"optional"`
-	// The company or person, up to 200 bytes. A new customer needs it; in a sale, the default is the first mail
+	// The company or person, up to 200 bytes. A new customer needs it; in a sale, the default is the first email
 	// address.
 	Name     string    `json:"name" api:"optional"`
-	Contacts []string  `json:"contacts,omitempty"` // up to 20 mail addresses that get mails about licenses
+	Contacts []string  `json:"contacts,omitempty"` // up to 20 email addresses that get emails about licenses
 	Note     string    `json:"note,omitempty"`     // a remark for the vendor's staff, up to 4,000 bytes
 	Created  time.Time `json:"created,omitzero"`   // when the customer was added; read only
 	Erased   time.Time `json:"erased,omitzero"`    // when the personal data was erased; read only
@@ -101,7 +101,7 @@ func (c *Customer) Check() error {
 	for i, contact := range c.Contacts {
 		address, err := netmail.ParseAddress(strings.TrimSpace(contact))
 		if err != nil {
-			return web.Invalid("contacts", "%q is no mail address", contact)
+			return web.Invalid("contacts", "%q is no email address", contact)
 		}
 		c.Contacts[i] = address.Address
 	}

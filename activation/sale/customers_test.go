@@ -15,7 +15,7 @@ func TestRefusedCustomers(t *testing.T) {
 	for change, words := range map[string]string{
 		`"organization": "7/1"`: "expected 1 to 32 of",
 		`"name": " "`:           "a name of 1 to 200 bytes",
-		`"contacts": ["beta"]`:  "is no mail address",
+		`"contacts": ["beta"]`:  "is no email address",
 
 		`"name": "` + strings.Repeat("x", 201) + `"`:                       "a name of 1 to 200 bytes",
 		`"note": "` + strings.Repeat("x", NoteMax+1) + `"`:                 "a note of 4000 bytes",

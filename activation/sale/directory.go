@@ -126,7 +126,7 @@ func (d *Directory) LookalikeOf(c *Customer) string {
 		}
 	}
 	if namesakes := d.byName[NameKey(c.Name)]; len(namesakes) > 0 {
-		return "customer " + namesakes[0].Organization + " has the same name, but not this mail address"
+		return "customer " + namesakes[0].Organization + " has the same name, but not this email address"
 	}
 	return ""
 }
@@ -173,7 +173,7 @@ func (c *Customer) Ignored(given *Customer) (warnings []string) {
 	}
 	if others := c.missingMails(given); len(others) > 0 {
 		warnings = append(warnings, "the customer does not have "+words.Joined(others, "or")+
-			"; the mails about this license go to the addresses of the order")
+			"; the emails about this license go to the addresses of the order")
 	}
 	return warnings
 }

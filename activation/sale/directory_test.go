@@ -44,6 +44,6 @@ func TestLookalikeIsOnlyPointedOutWithoutANumber(t *testing.T) {
 	s := newShop(t)
 	d := s.directory()
 	s.want("a namesake", d.LookalikeOf(&Customer{Name: "beta"}),
-		"customer 1 has the same name, but not this mail address")
+		"customer 1 has the same name, but not this email address")
 	s.want("a namesake with a number", d.LookalikeOf(&Customer{Organization: "9", Name: "Beta"}), "")
 }

@@ -16,18 +16,18 @@ import (
 // late, twice and in any order.
 type Facts struct {
 	Order string `json:"order"` // number of the order or the subscription in your shop
-	// Identifies the line within the order, and stays when its article changes; default: the article identifies it.
+	// Identifies the line within the order, and stays when its template changes; default: the template identifies it.
 	Line string `json:"line,omitempty"`
-	// The buyer; always send it, since any call may arrive first. If its addresses change, the license's mails follow.
+	// The buyer; always send it, since any call may arrive first. If its addresses change, the license's emails follow.
 	Customer Customer `json:"customer,omitzero"`
-	Template string   `json:"template"`           // the name of the current article
-	Articles int      `json:"articles,omitempty"` // how many of the article; default: 1
-	// The last paid day, as YYYY-MM-DD, or a moment in it (RFC 3339). For a perpetual article, it is the last day of
-	// updates. A recurring article and a cancellation need it.
+	Template string   `json:"template"`           // the name of the current template
+	Articles int      `json:"articles,omitempty"` // the number of copies; default: 1
+	// The last paid day, as YYYY-MM-DD, or a moment in it (RFC 3339). For a perpetual template, it is the last day of
+	// updates. A recurring template and a cancellation need it.
 	PaidUntil string    `json:"paidUntil,omitempty"`
 	State     Payment   `json:"state"` // the state of the payment
 	AsOf      time.Time `json:"asOf"`  // when the shop knew this: the time of its event, not of the request
-	// True keeps the staff's changes if state, paid day, article and number are those of the last facts. Set it when you
+	// True keeps the staff's changes if state, paid day, template and number are those of the last facts. Set it when you
 	// send facts without a new event.
 	KeepChanges bool `json:"keepChanges,omitempty"`
 }
@@ -85,7 +85,7 @@ func (in *Facts) checked(now int64) (*keptFacts, error) {
 	case in.Order == "":
 		return nil, web.Invalid("order", "the facts have no order; give the number of the order or the subscription")
 	case in.Template == "":
-		return nil, web.Invalid("template", "the facts have no article; give the name of its template")
+		return nil, web.Invalid("template", "the facts have no template; give its name")
 	case !slices.Contains(payments, in.State):
 		return nil, web.Invalid("state", "state %q: expected paid, canceled or refunded", in.State)
 	case in.AsOf.Unix() <= 0:
@@ -129,7 +129,7 @@ func (cl Clerk) TakeFacts(tx *store.Tx, in Facts) (FactsTaken, error) {
 	case err != nil:
 		return FactsTaken{}, err
 	case len(rows) > 1:
-		return FactsTaken{}, web.Conflict("licenses %s and %s both have this article of order %s; give one of them "+
+		return FactsTaken{}, web.Conflict("licenses %s and %s both have this template of order %s; give one of them "+
 			"another order number, and send the facts again", rows[0].V.License, rows[1].V.License, in.Order)
 	case len(rows) == 1:
 		return cl.updateSale(tx, &rows[0], order)
@@ -196,7 +196,7 @@ func (e *Record) follow(tx *store.Tx, f *keptFacts, at int64) error {
 			"and send the facts again", e.License, e.State)
 	}
 	if e.Stopped && f.State == Paid {
-		return web.Conflict("your staff had suspended license %s, and it has ended since; renew it by hand, "+
+		return web.Conflict("your staff had suspended license %s, and it has ended since; renew it manually, "+
 			"and send the facts again", e.License)
 	}
 	e.Facts, e.Stated = f, !stopped || f.State != Canceled
@@ -263,13 +263,13 @@ func (e *Record) payUntil(tx *store.Tx, f *keptFacts, at int64) error {
 	endless := e.Expires == NoEnd
 	switch {
 	case f.PaidDay == "" && e.Recurring && f.State != Refunded:
-		return web.Invalid("paidUntil", "article %s is recurring; say until which day it is paid", e.Template)
+		return web.Invalid("paidUntil", "template %s is recurring; say until which day it is paid", e.Template)
 	case f.PaidDay == "" && f.State == Canceled && !endless:
 		return web.Invalid("paidUntil", "a canceled sale ends with its paid day; say until which day it is paid")
 	case f.PaidDay == "":
 		return nil
 	case endless && e.mainItem()["UpdatesUntil"] == "":
-		return web.Invalid("paidUntil", "article %s has no end, and includes all updates; leave paidUntil out", e.Template)
+		return web.Invalid("paidUntil", "template %s has no end, and includes all updates; leave paidUntil out", e.Template)
 	}
 	var paid Amendment
 	if !endless {

@@ -44,7 +44,7 @@ type HostState struct {
 	FirstDevice int64 `json:"firstDevice,omitempty"` // when a comparison first found one, unix seconds
 
 	Counts []movedCount      `json:"counts,omitempty"`
-	Told   map[string]string `json:"told,omitempty"` // the last mail about each item's quota, see package hostsync
+	Told   map[string]string `json:"told,omitempty"` // the last email about each item's quota, see package hostsync
 }
 
 // Hosting is how a hosted entitlement stands.
@@ -55,7 +55,7 @@ type Hosting struct {
 	Error   string    `json:"error,omitempty"`   // why the change was refused
 	// FirstDevice is when the host first served a device. It is noticed within 15 minutes.
 	FirstDevice time.Time `json:"firstDevice,omitzero"`
-	// The host has a file that this server does not know, as after a restore. Only GET of one entitlement has this
+	// The host has a file that this server does not know, as after a restore. Only GET of one license has this
 	// field.
 	Newer bool `json:"newer,omitempty"`
 }

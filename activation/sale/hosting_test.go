@@ -34,7 +34,7 @@ func TestHostServesTheWeekForAPaymentAsPaidTime(t *testing.T) {
 	e := s.sell(`"template": "basic"`)
 	s.want("paid until 31 January", onHost(e), "app 2027-02-07 0s")
 	s.want("canceled", onHost(s.amend(e, `"canceled": true`)), "app 2027-01-31 0s")
-	s.want("an article that is not recurring", onHost(s.sell(`"template": "monthly"`)), "app 2027-01-30 7d")
+	s.want("a template that is not recurring", onHost(s.sell(`"template": "monthly"`)), "app 2027-01-30 7d")
 }
 
 // [HOST-3] [HOST-7]

@@ -146,7 +146,7 @@ func checkNewLine(tx *store.Tx, in *Order) error {
 		}
 		if same {
 			return web.Conflict("order %s has license %s without a line, and these facts may be its upgrade; "+
-				"state the facts of its article %s with their line first", in.Order, row.V.License, row.V.Template)
+				"state the facts of its template %s with their line first", in.Order, row.V.License, row.V.Template)
 		}
 	}
 	return err

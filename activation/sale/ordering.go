@@ -16,10 +16,10 @@ import (
 
 // Order makes an entitlement: of a template, of items, or of a template with changes.
 type Order struct {
-	// The buyer is found by the organization, or else by name and mail address. An unknown one is created.
+	// The buyer is found by the organization, or else by name and email address. An unknown one is created.
 	Customer Customer `json:"customer"`
-	Template string   `json:"template,omitempty"` // the name of the article; without one, give items
-	Articles int      `json:"articles,omitempty"` // how many of the article; each of its quotas counts so many times
+	Template string   `json:"template,omitempty"` // the name of the template; without one, give items
+	Articles int      `json:"articles,omitempty"` // the number of copies; each of its quotas counts so many times
 	// Identifies the line of the order; default: the template identifies it.
 	Line string `json:"line,omitempty"`
 	// Terms for all items, under the names of the license file, such as {"Quota": 50}.
@@ -258,7 +258,7 @@ func (e *Record) orderItems(in *Order, t *Template) error {
 	}
 	for _, item := range e.Items {
 		if item["Quota"] == "" {
-			return web.Invalid("Quota", "the article has no quota for item %s; give a quantity (the term Quota), such as 50", item["ItemId"])
+			return web.Invalid("Quota", "the template has no quota for item %s; give a quantity (the term Quota), such as 50", item["ItemId"])
 		}
 	}
 	return nil
@@ -342,7 +342,7 @@ func (e *Record) date(in *Order, t *Template) error {
 			item["Expiry"] = last
 		}
 		if item["Expiry"] == "" {
-			return web.Invalid("lastDay", "item %s has no last day; give one, such as 2027-12-31, or take an article that says how long it lasts", item["ItemId"])
+			return web.Invalid("lastDay", "item %s has no last day; give one, such as 2027-12-31, or take a template that says how long it lasts", item["ItemId"])
 		}
 	}
 	support := DayOf(in.SupportEnd)

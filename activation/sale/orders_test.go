@@ -16,7 +16,7 @@ func TestOrderFindsItsSale(t *testing.T) {
 	s.pass(400)
 	again := s.sell(order)
 	s.want("after changes and its end", fmt.Sprint(again.Code, again.Repeated), fmt.Sprint(first.Code, true))
-	s.want("by its present article", s.sell(`"order": "1", "template": "pro"`).License, first.License)
+	s.want("by its present template", s.sell(`"order": "1", "template": "pro"`).License, first.License)
 	refuse(s, s.TakeOrder, maria+`"order": "1", "template": "monthly", "terms": {"Quota": 9}`, "with other terms")
 	refuse(s, s.TakeOrder, `"customer": {"name": "Maria", "contacts": ["new@example.org"]}, `+order, "sold already to customer")
 	do(s, s.PutCustomer, `"organization": "`+first.Organization+`", "name": "Mary", "contacts": ["mary@example.org"]`)
@@ -109,7 +109,7 @@ func TestFactsOfAnEarlierSale(t *testing.T) {
 	e = do(s, s.TakeFacts, facts(1, "12-04", paid+`, "state": "canceled", "paidUntil": "2027-03-31"`)).Entitlement
 	s.want("while suspended", fmt.Sprint(e.State, " ", e.LastDay), "suspended 2027-03-31")
 	e = do(s, s.TakeFacts, facts(1, "12-05", `"template": "gone", "state": "refunded"`)).Entitlement
-	s.want("after a refund with an unknown article", e.State, Revoked)
+	s.want("after a refund with an unknown template", e.State, Revoked)
 }
 
 func TestFactsTouchOnlyTheirSale(t *testing.T) {
@@ -129,9 +129,9 @@ func TestFactsTouchOnlyTheirSale(t *testing.T) {
 func TestCodeIsMailedOnceItWorks(t *testing.T) {
 	s := newShop(t)
 	e := do(s, s.TakeFacts, facts(1, "12-01", `"template": "forever", "state": "refunded"`)).Entitlement
-	s.want("mails after a refund", s.mails(e), "")
+	s.want("emails after a refund", s.mails(e), "")
 	e = do(s, s.TakeFacts, facts(1, "12-02", `"template": "forever", "state": "paid", "paidUntil": "2028-06-30"`)).Entitlement
-	s.want("mails after a payment", s.mails(e), "entitlement.created maria")
+	s.want("emails after a payment", s.mails(e), "entitlement.created maria")
 	s.want("updates", e.Items[0]["UpdatesUntil"], "2028-06-30")
 }
 

@@ -12,17 +12,17 @@ import (
 	"muster/license"
 )
 
-// A sale is a number of articles, or a quota. It keeps the quota that one article had when it was sold [SALE-8].
+// A sale is a number of copies, or a quota. It keeps the quota that one article had when it was sold [SALE-8].
 
-// articlesMax bounds the number of articles in a sale.
+// articlesMax bounds the number of copies in a sale.
 const articlesMax = 1_000_000
 
 func checkArticles(articles int, template string) error {
 	if articles < 0 || articles > articlesMax {
-		return web.Invalid("articles", "%d articles: expected 1 to %d", articles, articlesMax)
+		return web.Invalid("articles", "%d copies: expected 1 to %d", articles, articlesMax)
 	}
 	if articles > 0 && template == "" {
-		return web.Invalid("articles", "a number of articles needs a template; give one, or the term Quota")
+		return web.Invalid("articles", "a number of copies needs a template; give one, or the term Quota")
 	}
 	return nil
 }
@@ -75,19 +75,19 @@ func (e *Record) takeItems(in *Order, t *Template) (err error) {
 	return nil
 }
 
-// checkOneQuota refuses a quota for all items that contradicts the number of articles, or would turn 5,000 pages into
+// checkOneQuota refuses a quota for all items that contradicts the number of copies, or would turn 5,000 pages into
 // as many as there are seats.
 func checkOneQuota(items []signer.Terms, all signer.Terms, articles int) error {
 	if all["Quota"] == "" {
 		return nil
 	}
 	if articles > 0 {
-		return web.Invalid("articles", "a number of articles sets the quota; give that number or a quota, not both")
+		return web.Invalid("articles", "a number of copies sets the quota; give that number or a quota, not both")
 	}
 	for _, item := range items {
 		if first := items[0]; isMetered(item) != isMetered(first) && item["Quota"] != first["Quota"] {
 			return web.Invalid("Quota", "items %s and %s count different things, so one quota can't be for both; "+
-				"give the number of articles, or each item its quota", first["ItemId"], item["ItemId"])
+				"give the number of copies, or each item its quota", first["ItemId"], item["ItemId"])
 		}
 	}
 	return nil
@@ -104,7 +104,7 @@ func quotaOf(item signer.Terms) uint64 {
 	return quota
 }
 
-// hasOwnQuota reports whether the order or the staff have set other quotas than the number of articles gives.
+// hasOwnQuota reports whether the order or the staff have set other quotas than the number of copies gives.
 func (e *Record) hasOwnQuota() bool {
 	return slices.ContainsFunc(e.soldItems(), func(item signer.Terms) bool {
 		each := e.Sold[item["ItemId"]]
@@ -158,7 +158,7 @@ func (e *Record) quantityFor(t *Template, a *Amendment) (*Order, error) {
 	case len(sold) == 1 && len(t.Items) == 1 && isMetered(sold[0]) == isMetered(t.Items[0]):
 		order.Terms["Quota"] = sold[0]["Quota"]
 	default:
-		return nil, web.Invalid("articles", "license %s has other quotas than its article; say how many of %s it gets",
+		return nil, web.Invalid("articles", "license %s has other quotas than its template; say how many of %s it gets",
 			e.License, t.Name)
 	}
 	return order, nil

@@ -30,7 +30,7 @@ func TestEditedArticleChangesNoSale(t *testing.T) {
 	for i, c := range cases {
 		s.want(c.order+", "+c.staff+", "+c.change, s.amend(sold[i], c.change).Items[0]["Quota"], c.want)
 	}
-	s.want("two of the new article", s.amend(sold[0], `"articles": 2`).Items[0]["Quota"], "8")
+	s.want("two of the new template", s.amend(sold[0], `"articles": 2`).Items[0]["Quota"], "8")
 }
 
 func TestNumberOfArticlesLeavesAddOns(t *testing.T) {
@@ -49,7 +49,7 @@ func TestArticleWithoutAQuota(t *testing.T) {
 	s.want("the ordered quota after an upgrade", s.amend(e, `"template": "pro"`).Items[0]["Quota"], "1")
 	e = s.sell(`"template": "seats", "articles": 4`)
 	s.want("more", s.amend(e, `"articles": 6`).Items[0]["Quota"], "6")
-	s.want("as many of another article", s.amend(e, `"template": "pro"`).Items[0]["Quota"], "12")
+	s.want("as many of another template", s.amend(e, `"template": "pro"`).Items[0]["Quota"], "12")
 }
 
 // [SALE-8]

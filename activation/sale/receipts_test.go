@@ -79,7 +79,7 @@ func TestRepeatedOrderFindsASaleThatARestoreHasLost(t *testing.T) {
 func TestLostSaleWithoutAnOrderNumberIsFoundOnlyByItsID(t *testing.T) {
 	s := newShop(t)
 	lost := s.loseToRestore(func() Entitlement { return s.sell(`"template": "monthly"`) })
-	s.want("found by its article", s.sell(`"template": "monthly"`).License == lost.License, false)
+	s.want("found by its template", s.sell(`"template": "monthly"`).License == lost.License, false)
 	s.want("the code", s.sell(`"template": "monthly", "license": "`+lost.License+`"`).Code, lost.Code)
 }
 

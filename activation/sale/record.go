@@ -57,19 +57,19 @@ type Record struct {
 	OrderedFor     string          `json:"orderedFor,omitempty"`     // see [Order.deliveryDigest]
 	OwnID          bool            `json:"ownId,omitempty"`          // the order gave the id of the license
 	Articles       int             `json:"articles,omitempty"`       // how many were sold; 0 if the order did not say
-	Retired        []signer.Terms  `json:"retired,omitempty"`        // of former articles, see [Record.formerItems]
+	Retired        []signer.Terms  `json:"retired,omitempty"`        // of former templates, see [Record.formerItems]
 	Recurring      bool            `json:"recurring,omitempty"`
 	Canceled       bool            `json:"canceled,omitempty"`
 	Facts          *keptFacts      `json:"facts,omitempty"`      // nil unless a shop has stated some
 	Stated         bool            `json:"stated,omitempty"`     // they were the last change
 	Contacts       []string        `json:"contacts,omitempty"`   // in place of the customer's
-	CodeOwed       bool            `json:"codeOwed,omitempty"`   // it was over when it was sold, so no code was mailed
+	CodeOwed       bool            `json:"codeOwed,omitempty"`   // it was over when it was sold, so no code was emailed
 	OtherCodes     []string        `json:"otherCodes,omitempty"` // hashes of codes that a restore had lost
 	Visitor        *VisitorTrial   `json:"visitor,omitempty"`    // nil unless a visitor has started it
 	lost           *Receipt        // of this order, see lostSale
-	// Sold has the items of the article by ItemId, each with the quota of one article; 0 if the article names none.
+	// Sold has the items of the template by ItemId, each with the quota of one copy; 0 if the template names none.
 	Sold map[string]uint64 `json:"sold"`
-	// ByQuota says that the order gave a quota in place of a number of articles.
+	// ByQuota says that the order gave a quota in place of a number of copies.
 	ByQuota bool `json:"byQuota,omitempty"`
 	// OwnEnds are the ids of the items that have a last day of their own.
 	OwnEnds []string `json:"ownEnds,omitempty"`
@@ -101,7 +101,7 @@ type Entitlement struct {
 	Organization string `json:"organization"`       // the customer number in license files
 	Customer     string `json:"customer,omitempty"` // the name of the buyer
 	State        State  `json:"state"`              // the stage of the license's life
-	Template     string `json:"template,omitempty"` // the name of the article that is sold
+	Template     string `json:"template,omitempty"` // the name of the template that is sold
 	Order        string `json:"order,omitempty"`    // the number of the order in your shop
 	Note         string `json:"note,omitempty"`     // a remark for the vendor's staff
 	// The kind of trial: first or extended; missing for other licenses.
@@ -124,7 +124,7 @@ type Entitlement struct {
 	LastDay    string    `json:"lastDay"`              // the last valid day, as YYYY-MM-DD; an add-on can have another one
 	SupportEnd string    `json:"supportEnd,omitempty"` // the last day of support, as YYYY-MM-DD
 	Warnings   []string  `json:"warnings,omitempty"`   // possible mistakes, such as a quota of 0; missing in lists
-	// Identifies the line of the order, if the template does not: the shop's name for it, or the first article.
+	// Identifies the line of the order, if the template does not: the shop's name for it, or the first template.
 	Line     string `json:"line,omitempty"`
 	Articles int    `json:"articles,omitempty"` // how many were sold, if the order said so
 	// The ids of the items that have a last day of their own, such as add-ons. The shop's facts leave them as they are.
@@ -132,7 +132,7 @@ type Entitlement struct {
 	// Its last day is the paid day; it works a week longer unless it is canceled.
 	Recurring bool         `json:"recurring,omitempty"`
 	Canceled  bool         `json:"canceled,omitempty"` // the subscription ends with its paid day
-	Contacts  []string     `json:"contacts,omitempty"` // addresses that get its mails; missing: those of the customer
+	Contacts  []string     `json:"contacts,omitempty"` // addresses that get its emails; missing: those of the customer
 	Repeated  bool         `json:"repeated,omitempty"` // the order was sold before, and this is that sale
 	Needs     *issue.Needs `json:"needs,omitempty"`    // which servers read the license; missing if all do
 	// The version of the customer's server, if an order or a change gave it.
@@ -209,7 +209,7 @@ func (e *Record) adopt(f *license.File) {
 func RecordOf(tx *store.Tx, license string) (store.Row[Record], error) {
 	row, found, err := Records.One(tx, "license = ?", license)
 	if err == nil && !found {
-		err = web.NotFound("no entitlement %q; see the list of entitlements", license)
+		err = web.NotFound("no license %q; see the list of licenses", license)
 	}
 	return row, err
 }

@@ -88,7 +88,7 @@ func (cl Clerk) RetryFacts(tx *store.Tx, id int64) error {
 	}
 	hasArticle := func(other store.Row[Record]) bool { return other.V.hasArticle(in.Template) }
 	if in.Line == "" && len(sold) > 0 && !slices.ContainsFunc(sold, hasArticle) {
-		return web.Conflict("article %s was refused, and the order has a license of another one; "+
+		return web.Conflict("template %s was refused, and the order has a license of another one; "+
 			"if the buyer has paid for both, send the facts again, or else dismiss this", in.Template)
 	}
 	_, err = cl.TakeFacts(tx, *in)

@@ -44,8 +44,8 @@ func TestNewestRefusedFactsAreTriedAgain(t *testing.T) {
 	s.want("the list", s.undeliveredNames(), "order 1")
 	do(s, s.PutTemplate, article("gold", testArticles["basic"]))
 	s.must(s.retry())
-	s.want("the list once the article exists", s.undeliveredNames(), "")
-	s.want("the articles sold", s.column("SELECT doc ->> '$.articles' FROM entitlements"), "3")
+	s.want("the list once the template exists", s.undeliveredNames(), "")
+	s.want("the templates sold", s.column("SELECT doc ->> '$.articles' FROM entitlements"), "3")
 }
 
 // [ACT-4]

@@ -60,7 +60,7 @@ func (e *Record) checkDelivers(before *Entitlement, a *licenseEdit, at int64) er
 			e.License, LastDay(e.Expires))
 	case a.addsTime() && unchanged:
 		return web.Conflict("license %s has no end, and includes all updates, so there is nothing to renew; "+
-			"change its quota or its article to sell more", e.License)
+			"change its quota or its template to sell more", e.License)
 	case e.isUsedUp(a.Used):
 		return web.Conflict("license %s has used up its quota of %s, and a renewal adds none; "+
 			"raise the quota with it, or sell another pack", e.License, e.mainItem()["Quota"])
@@ -139,14 +139,14 @@ func (t *Template) checkRecurring() error {
 		return nil
 	case !t.Hosted:
 		return web.Invalid("recurring", "only a hosted license gets its renewals by itself; "+
-			"host the article, or leave recurring out")
+			"host the template, or leave recurring out")
 	case t.Trial || t.Model == issue.Perpetual || t.UpdatesMonths > 0:
-		return web.Invalid("recurring", "a recurring article is paid for a time, with all updates; "+
+		return web.Invalid("recurring", "a recurring template is paid for a time, with all updates; "+
 			"leave out trial, perpetual and months of updates, or recurring")
 	}
 	for _, item := range t.Items {
 		if item["Grace"] != "" {
-			return web.Invalid("Grace", "item %s: a recurring article waits a week for a payment; leave Grace out",
+			return web.Invalid("Grace", "item %s: a recurring template waits a week for a payment; leave Grace out",
 				item["ItemId"])
 		}
 		if isMetered(item) && item["Every"] == "" {

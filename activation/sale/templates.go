@@ -16,9 +16,9 @@ import (
 
 // Template is what a new entitlement begins as: an article of the vendor's price list.
 type Template struct {
-	// Identifies the article in orders; a request takes it from the path.
+	// Identifies the template in orders; a request takes it from the path.
 	Name        string `json:"name" api:"optional"`
-	Description string `json:"description,omitempty"` // what the article is, for people
+	Description string `json:"description,omitempty"` // what the template is, for people
 	// The license model, which fills in terms that the items leave out: perpetual, subscription, floating, node-locked,
 	// named-user, pay-per-use or trial. The last one is stored as the field trial.
 	Model string `json:"model,omitempty"`
@@ -44,8 +44,8 @@ type Template struct {
 	Devices  bool `json:"devices,omitempty"` // for single devices without a server: device licenses [ALONE-2]
 	// A host of yours serves its licenses: buyers need only their activation code [HOST-1].
 	Hosted bool `json:"hosted,omitempty"`
-	// Recurring is for a hosted article that is billed automatically, such as monthly by card. Its licenses work for a week
-	// after the paid day, and their buyers get no reminders and no mails about payments [SALE-4].
+	// Recurring is for a hosted template that is billed automatically, such as monthly by card. Its licenses work for a week
+	// after the paid day, and their buyers get no reminders and no emails about payments [SALE-4].
 	Recurring bool `json:"recurring,omitempty"`
 	// Offers a hosted trial on the customers' portal, for up to so many requests in 24 hours: 0 to 1,000.
 	// With 0, it is not offered.
@@ -173,7 +173,7 @@ func checkTemplateItem(item signer.Terms) (license.Item, error) {
 	whole := signer.Terms{"Quota": "1", "Start": "2026-01-01", "Expiry": "2026-01-02"}
 	for name, value := range item {
 		if name == "Start" || name == "Expiry" {
-			return license.Item{}, web.Invalid(name, "item %s: %s follows from the order; say how long the article "+
+			return license.Item{}, web.Invalid(name, "item %s: %s follows from the order; say how long the template "+
 				"lasts instead", item["ItemId"], name)
 		}
 		if strings.TrimSpace(value) != "" {

@@ -40,8 +40,8 @@ func TestArticleKeepsTheDefaultsThatItWasMadeWith(t *testing.T) {
 	s := newShop(t)
 	s.write(func(tx *store.Tx) error { return tx.Set(store.BindsMachines, true) })
 	for _, c := range []struct{ rule, name, defaults, want string }{
-		{"a new article gets the server's", "new", ``, "app 1 bound"},
-		{"a replaced article keeps its own", "monthly", ``, "app 1"},
+		{"a new template gets the server's", "new", ``, "app 1 bound"},
+		{"a replaced template keeps its own", "monthly", ``, "app 1"},
 		{"given ones count", "monthly", `"defaults": ["machine-bound"], `, "app bound"},
 	} {
 		do(s, s.PutTemplate, article(c.name, c.defaults+testArticles["monthly"]))

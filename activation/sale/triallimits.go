@@ -56,8 +56,8 @@ func (o *Office) CountTrialRequest(tx *store.Tx, r *TrialRequest) error {
 	if err != nil || left > 1 {
 		return err
 	}
-	text := "article " + r.Offer.Template + " has reached its " + words.Plural(r.Offer.daily, "trial", "trials") +
-		" a day, so visitors are refused; if the demand is real, raise that number in the article"
+	text := "template " + r.Offer.Template + " has reached its " + words.Plural(r.Offer.daily, "trial", "trials") +
+		" a day, so visitors are refused; if the demand is real, raise that number in the template"
 	if sent, err := outbox.SentSince(tx, text, o.Unix()-day); err != nil || sent {
 		return err
 	}

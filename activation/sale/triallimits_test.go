@@ -34,7 +34,7 @@ func TestTrialRequestsAreLimitedFor24Hours(t *testing.T) {
 		}
 		wantRefusal(t, spaced("request", c.limit+1), c.request("more"), c.want)
 	}
-	s.want("mails to the staff", s.mails(Entitlement{}), "server.warning staff")
+	s.want("emails to the staff", s.mails(Entitlement{}), "server.warning staff")
 }
 
 func TestTrialRequestsAreKeptOnlyWhileTheyCount(t *testing.T) {

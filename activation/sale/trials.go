@@ -48,7 +48,7 @@ func (t *Template) checkOffer(tx *store.Tx) (warnings []string, err error) {
 		return nil, web.Invalid("dailyTrials", "%d trials a day: expected 0 to %d", t.DailyTrials, DailyTrialsMax)
 	case !t.Trial || !t.Hosted || t.Days == 0 || t.MovesMax > 0 || len(productsOf(t.Items)) > 1:
 		return nil, web.Invalid("dailyTrials", "visitors can start only a hosted trial of one product, with a number of "+
-			"days and without moves; change the article, or set its trials a day to 0")
+			"days and without moves; change the template, or set its trials per day to 0")
 	}
 	mail, err := outbox.MailOf(tx)
 	if mail == nil {

@@ -31,10 +31,10 @@ const (
 type undeliveredOrder struct {
 	Cause   cause  `json:"cause"`
 	Order   string `json:"order"`
-	Line    string `json:"line"` // or else the article
+	Line    string `json:"line"` // or else the template
 	License string `json:"license"`
 	Since   int64  `json:"since"`
-	Reason  string `json:"reason"`          // "" while a mail waits for its first attempt
+	Reason  string `json:"reason"`          // "" while an email waits for its first attempt
 	Facts   *Facts `json:"facts,omitempty"` // that the server tries again
 	// Request is a digest of what was asked for. A dismissed order returns only with another one.
 	Request   string `json:"request,omitempty"`

@@ -34,9 +34,9 @@ func (s *shop) shopFails(order, reason string) {
 // [SALE-9] [ACT-3]
 func TestUndeliveredOrdersAreOneLastingProblem(t *testing.T) {
 	s := newShop(t)
-	s.shopFails("1", "no such article")
+	s.shopFails("1", "no such template")
 	s.want("one order", get(s, s.UndeliveredProblems)[0].Text, "order 1 is paid, but not delivered")
-	s.shopFails("2", "no such article")
+	s.shopFails("2", "no such template")
 	s.want("two orders", get(s, s.UndeliveredProblems)[0].Text, "2 paid orders are not delivered, such as order 2")
 	s.shopFails("1", "")
 	s.shopFails("2", "")
@@ -45,21 +45,21 @@ func TestUndeliveredOrdersAreOneLastingProblem(t *testing.T) {
 
 func TestStaffAreToldOfAnUndeliveredOrderWeekly(t *testing.T) {
 	s := newShop(t)
-	s.shopFails("1", "no such article")
+	s.shopFails("1", "no such template")
 	for _, c := range []struct{ days, mails int }{{0, 1}, {6, 1}, {1, 2}} {
 		s.pass(c.days)
 		s.write(s.TellUndelivered)
-		s.want(spaced("mails on", s.now), strings.Count(s.mails(Entitlement{}), "server.warning staff"), c.mails)
+		s.want(spaced("emails on", s.now), strings.Count(s.mails(Entitlement{}), "server.warning staff"), c.mails)
 	}
 }
 
 func TestDismissedOrderReturnsOnlyWithAnotherRequest(t *testing.T) {
 	s := newShop(t)
-	s.shopFails("1", "no such article")
+	s.shopFails("1", "no such template")
 	dismiss := s.dismissing(s.undelivered()[0])
 	s.write(dismiss)
 	wantRefusal(t, "a second dismissal", s.Store.Write(t.Context(), dismiss), "no undelivered order has the id")
-	s.shopFails("1", "no such article")
+	s.shopFails("1", "no such template")
 	s.want("after the same failure", s.undeliveredNames(), "")
 	s.shopFails("1", "no buyer")
 	s.want("after another failure", s.undeliveredNames(), "order 1")
@@ -67,14 +67,14 @@ func TestDismissedOrderReturnsOnlyWithAnotherRequest(t *testing.T) {
 
 func TestDismissalIsRememberedFor90Days(t *testing.T) {
 	s := newShop(t)
-	s.shopFails("1", "no such article")
+	s.shopFails("1", "no such template")
 	s.write(s.dismissing(s.undelivered()[0]))
 	for _, c := range []struct {
 		days int64
 		want string
 	}{{90, ""}, {91, "order 1"}} {
 		s.write(func(tx *store.Tx) error { return ForgetDismissed(tx, s.Unix()+c.days*day) })
-		s.shopFails("1", "no such article")
+		s.shopFails("1", "no such template")
 		s.want(spaced("the same failure after", c.days, "days"), s.undeliveredNames(), c.want)
 	}
 }

@@ -19,7 +19,7 @@ type ItemSummary struct {
 	Allows  string `json:"allows"`  // what it permits, such as "Barcode Reader with QR for 25 devices"
 	Text    string `json:"text"`    // what it permits, beginning with the title
 	LastDay string `json:"lastDay"` // its end in words, such as "2027-12-31 UTC" or "never"
-	// The item for pages and mails, such as "PhotoFix for 1 device, until 25 Dec 2027".
+	// The item for pages and emails, such as "PhotoFix for 1 device, until 25 Dec 2027".
 	Sentence string `json:"sentence"`
 	OwnEnd   bool   `json:"ownEnd,omitempty"` // it is an add-on that payments do not renew
 }
@@ -115,7 +115,7 @@ func isCode(name string) bool {
 }
 
 // changeLabels are the terms whose names in the license text are unclear to buyers.
-var changeLabels = map[string]string{"Expiry": "Last day", "Start": "First day", "Quota": "Quantity"}
+var changeLabels = map[string]string{"Expiry": "Valid until", "Start": "Valid from", "Quota": "Quantity"}
 
 // InWords is the change for pages and mails, with dates as people write them.
 func (c TermChange) InWords() TermChange {

@@ -47,8 +47,8 @@ func TestLicenseIsNamedAfterItsArticleOrItsProducts(t *testing.T) {
 	do(s, s.PutProduct, `"code": "LONG", "name": "`+strings.Repeat("x", 101)+`"`)
 	const photoFix = `{"ItemId": "a", "Product": "PF"}`
 	for _, c := range []struct{ rule, article, items, want string }{
-		{"an article for people", "Studio Pro", photoFix, "Studio Pro: a Studio Pro"},
-		{"an article for a shop", "sku-17", photoFix, "PhotoFix: a PhotoFix"},
+		{"a template for people", "Studio Pro", photoFix, "Studio Pro: a Studio Pro"},
+		{"a template for a shop", "sku-17", photoFix, "PhotoFix: a PhotoFix"},
 		{"a description stays", "Studio", `{"ItemId": "a", "Product": "PF", "Description": "Own"}`, "Studio: a Own"},
 		{"several products", "Suite", photoFix + `, {"ItemId": "b", "Product": "DBR"}`, "Suite: a PhotoFix, b"},
 		{"a name that no file can hold", "sku-18", `{"ItemId": "a", "Product": "LONG"}`, ": a"},

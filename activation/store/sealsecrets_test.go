@@ -43,7 +43,7 @@ func TestUpgradeSealsSecrets(t *testing.T) {
 		if err := errors.Join(s.Close(), os.Remove(filepath.Join(dir, vaultFile))); err != nil {
 			t.Fatal(err)
 		}
-		if names, err := Unreadable(t.Context(), filepath.Join(dir, File), dir); !slices.Equal(names, []string{"the mail password", "the webhooks"}) {
+		if names, err := Unreadable(t.Context(), filepath.Join(dir, File), dir); !slices.Equal(names, []string{"the mail server's password", "the webhooks"}) {
 			t.Errorf("format %d, without the key: %q: %v", format, names, err)
 		}
 	}

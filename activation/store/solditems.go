@@ -99,7 +99,7 @@ func (e *formerRecord) match(article []formerItem) map[string]uint64 {
 	return sold
 }
 
-// hasQuotasOf reports whether the number of articles explains the quotas.
+// hasQuotasOf reports whether the number of copies explains the quotas.
 func (e *formerRecord) hasQuotasOf(sold map[string]uint64) bool {
 	return !slices.ContainsFunc(e.Items, func(it formerItem) bool {
 		each, found := sold[it.ID]
@@ -191,7 +191,7 @@ func articleVersions(tx *sql.Tx) (map[string][]articleVersion, error) {
 			return nil, err
 		}
 		if err := json.Unmarshal(items, &v.items); err != nil {
-			return nil, fmt.Errorf("article %s: %w", name, err)
+			return nil, fmt.Errorf("template %s: %w", name, err)
 		}
 		versions[name] = append(versions[name], v)
 	}
@@ -245,7 +245,7 @@ func soldItemPatches(tx *sql.Tx, versions map[string][]articleVersion) (map[stri
 			return nil, err
 		}
 		if err := json.Unmarshal(doc, &e); err != nil {
-			return nil, fmt.Errorf("entitlement %d does not read: %w", id, err)
+			return nil, fmt.Errorf("license %d does not read: %w", id, err)
 		}
 		patch, _ := json.Marshal(e.upgraded(versions[cmp.Or(e.Template, "/"+e.License)])) // can't fail for this type
 		patches[string(patch)] = append(patches[string(patch)], id)

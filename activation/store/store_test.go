@@ -206,7 +206,7 @@ func TestBackup(t *testing.T) {
 	broken := func(tx *Tx) error { return tx.Run("DELETE FROM audit WHERE number = 5") }
 	elsewhere := t.TempDir()
 	if _, err := Restore(t.Context(), to, elsewhere, Restoring{Check: nothing, Change: broken}); err == nil || !strings.Contains(err.Error(), "audit") {
-		t.Errorf("a restore that breaks the audit: %v", err)
+		t.Errorf("a restore that breaks the audit log: %v", err)
 	}
 	if _, err := Restore(t.Context(), to, elsewhere, Restoring{Check: nothing, Change: nothing}); err != nil {
 		t.Errorf("after a restore that failed: %v", err)

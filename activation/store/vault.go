@@ -69,7 +69,7 @@ var sealedThings = []struct {
 }{
 	{"the activation codes", "SELECT id, doc ->> '$.code' AS sealed FROM entitlements", 1},
 	{"the tokens of hosts", "SELECT id, doc ->> '$.token' AS sealed FROM hosts", 7},
-	{"the mail password", "SELECT id, doc ->> '$.sealed' AS sealed FROM settings WHERE name = 'mail'", sealedSecretsFormat},
+	{"the mail server's password", "SELECT id, doc ->> '$.sealed' AS sealed FROM settings WHERE name = 'mail'", sealedSecretsFormat},
 	{"the webhooks", "SELECT id, doc ->> '$.sealed' AS sealed FROM webhooks", sealedSecretsFormat},
 }
 

@@ -16,7 +16,7 @@ import (
 
 // ImportedSale is a row of orders as it will be sold.
 type ImportedSale struct {
-	Template    string `json:"template"`              // the name of the article that is sold
+	Template    string `json:"template"`              // the name of the template that is sold
 	Quantity    string `json:"quantity"`              // the quota of each item, such as "25 devices at a time"
 	FirstDay    string `json:"firstDay"`              // the first valid day, as YYYY-MM-DD
 	LastDay     string `json:"lastDay"`               // the last valid day, as YYYY-MM-DD
@@ -109,9 +109,9 @@ func (p *Plan) checkArticle(in *sale.Order) error {
 	case in.Template != "":
 		return nil
 	case p.uses("template"):
-		return web.Invalid("template", "the row has no article; give the name of one")
+		return web.Invalid("template", "the row has no template; give the name of one")
 	}
-	return web.Invalid("template", `no column has the article; choose that column, or call it "template"`)
+	return web.Invalid("template", `no column has the template; choose that column, or call it "template"`)
 }
 
 // startAtOrderDay dates a row without days of its own. A day from today on changes nothing: the shop's time zone may
@@ -139,7 +139,7 @@ func (p *Plan) buyer(line int, given *sale.Customer) (*sale.Customer, error) {
 	case planned && given.Name != "" && first.HasName() && !given.SameName(first.Customer):
 		return nil, repeatedCustomer(id, first)
 	case c != nil && given.Organization == "" && len(given.Contacts) > 0 && len(c.Contacts) == 0:
-		return nil, web.Invalid("name", "customer %s has this name, but no mail address; "+
+		return nil, web.Invalid("name", "customer %s has this name, but no email address; "+
 			"give that number for the same customer, or another number for a new one", c.Organization)
 	case c != nil || err != nil:
 		return c, err
@@ -147,9 +147,9 @@ func (p *Plan) buyer(line int, given *sale.Customer) (*sale.Customer, error) {
 		return nil, cmp.Or(p.ids.checkOrganization(given.Organization),
 			web.Invalid("organization", "there is no customer %q; give a name to make one", given.Organization))
 	case given.Organization == "" && len(given.Contacts) == 0 && given.Name == "":
-		return nil, web.Invalid("organization", "the row has no customer; give a customer number, a mail address or a name")
+		return nil, web.Invalid("organization", "the row has no customer; give a customer number, an email address or a name")
 	case given.Organization == "" && len(given.Contacts) == 0:
-		return nil, web.Invalid("name", "no customer is called %q; give a mail address or a number to make one", given.Name)
+		return nil, web.Invalid("name", "no customer is called %q; give an email address or a number to make one", given.Name)
 	}
 	given.NameByMail()
 	if err := p.checkCustomer(given); err != nil {

@@ -31,7 +31,7 @@ func TestWhatIsSold(t *testing.T) {
 		"a first day":       {ordersOfLi("Order date,Start", "A,one,2022-03-15,2030-01-01"), "", "A 1 2030-01-01"},
 		"a clear quantity":  {ordersOfLi("Quantity", "A,one,3"), "", "A 3" + today},
 		"articles":          {ordersOfLi("Article count", "A,pack,2"), "", "A 2000" + today},
-		"chosen articles":   {ordersOfLi("Quantity", "A,pack,2"), chosen + "article count", "A 2000" + today},
+		"chosen templates":  {ordersOfLi("Quantity", "A,pack,2"), chosen + "article count", "A 2000" + today},
 		"a chosen quota":    {ordersOfLi("Quantity", "A,pack,2"), chosen + "quota", "A 2" + today},
 		"the title quota":   {ordersOfLi("Quota,Quantity", "A,pack,2,1"), "", "A 2" + today},
 		"the form of 1.0.0": {ordersOfLi("Quantity,For devices", "A,pack,2"), "", "A 2" + today},
@@ -59,9 +59,9 @@ func TestUnclearTables(t *testing.T) { // [ACT-4]
 		"an old order, 2022-03-15":    ordersOfLi("Created at", "A,one,2030-06-01", "B,one,2022-03-15"),
 		"(1,000 scans each)":          ordersOfLi("Qty", "A,pack,1"),
 		"two quantities":              ordersOfLi("Seats,Qty", "A,one,5,2"),
-		"0 articles":                  ordersOfLi("Article count", "A,one,0"),
+		"0 copies":                    ordersOfLi("Article count", "A,one,0"),
 		`either it or "Billing Name"`: ordersOfLi("Name,Billing Name", "A,one,#1001,Li"),
-		"no column has the article":   "Order no,Email,Plan\nA,li@example.org,one",
+		"no column has the template":  "Order no,Email,Plan\nA,li@example.org,one",
 	} {
 		d.refuses(&Orders, table, "", words)
 	}
@@ -99,7 +99,7 @@ func TestMails(t *testing.T) {
 		d.want(allMails, want)
 		d.want(allNames, "Li, Old")
 		if done.Mails != strings.Count(want, "@") || done.Unpaid != 1 {
-			t.Errorf("the import says %+v, want 1 unpaid row and the mails to %q", done, want)
+			t.Errorf("the import says %+v, want 1 unpaid row and the emails to %q", done, want)
 		}
 	}
 }

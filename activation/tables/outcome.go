@@ -20,7 +20,7 @@ type Imported struct {
 	// With dryRun: how many rows have a fault. One such row refuses a real import.
 	Refused int `json:"refused,omitempty"`
 	Unpaid  int `json:"unpaid,omitempty"` // how many rows are not sold, since they are unpaid or refunded
-	// How many mails with activation codes are sent, one for each sale and address.
+	// How many emails with activation codes are sent, one for each sale and address.
 	Mails   int           `json:"mails"`
 	Unused  []string      `json:"unused,omitempty"`  // the titles of the columns that are ignored
 	Skipped []TableLine   `json:"skipped,omitempty"` // the lines that are ignored as totals and footers
@@ -58,8 +58,8 @@ type ImportedRow struct {
 	Column string   `json:"column,omitempty"` // title of the column that is refused
 
 	Organization string        `json:"organization,omitempty"` // the customer number; missing if the import assigns one
-	Contacts     []string      `json:"contacts,omitempty"`     // the mail addresses of the customer, or of a new sale
-	Mails        int           `json:"mails,omitempty"`        // how many mails the import sends for this row
+	Contacts     []string      `json:"contacts,omitempty"`     // the email addresses of the customer, or of a new sale
+	Mails        int           `json:"mails,omitempty"`        // how many emails the import sends for this row
 	Sale         *ImportedSale `json:"sale,omitempty"`         // what the row sells; only in a table of orders
 
 	problem *web.Problem
@@ -85,9 +85,9 @@ func (answer *Imported) add(row ImportedRow) {
 // MailNote says how many mails go out, as a part of a sentence.
 func (answer *Imported) MailNote() string {
 	if answer.Mails == 0 {
-		return "no mail will go out"
+		return "no email will go out"
 	}
-	return words.Plural(answer.Mails, "mail", "mails") + " with an activation code will go out"
+	return words.Plural(answer.Mails, "email", "emails") + " with an activation code will go out"
 }
 
 // refuse marks a row as refused, and finds the column that the error is about.

@@ -11,10 +11,10 @@ import (
 	"muster/internal/web"
 )
 
-// A quota replaces that of each item, and a number of articles multiplies it. A quantity can be either. It is read as
-// a quota, and refused where a number of articles would sell something else.
+// A quota replaces that of each item, and a number of copies multiplies it. A quantity can be either. It is read as
+// a quota, and refused where a number of copies would sell something else.
 
-// readQuantities gives an order the quota and the number of articles of a row.
+// readQuantities gives an order the quota and the number of copies of a row.
 func readQuantities(row *input.Row, in *sale.Order) error {
 	field := "quota"
 	if row.Text(field) == "" {
@@ -39,7 +39,7 @@ func readArticles(row *input.Row, in *sale.Order) error {
 		return web.Invalid(articlesField, "%v", err)
 	}
 	if n == 0 || n > math.MaxInt32 {
-		return web.Invalid(articlesField, "%d articles can't be sold; correct the number, or remove the row", n)
+		return web.Invalid(articlesField, "%d copies can't be sold; correct the number, or remove the row", n)
 	}
 	in.Articles = int(n)
 	return nil
@@ -66,6 +66,6 @@ func (p *Plan) checkQuantity(row *input.Row, in *sale.Order, e *sale.Record) err
 	if err != nil {
 		return err
 	}
-	return web.Invalid(QuantityField, "%s can be the quota (%s) or the number of articles (%s each); %s",
+	return web.Invalid(QuantityField, "%s can be the quota (%s) or the number of copies (%s each); %s",
 		text, quantityOf(e), quantityOf(&one), remedy)
 }

@@ -228,7 +228,7 @@ func (s *salesIndex) claimPosition(line int, p purchase) (note string, err error
 		return "", web.Invalid("order", "line %d has order %s too, for %q; give each customer's order its own number",
 			first.line, p.order, first.buyer.Name)
 	}
-	return fmt.Sprintf("line %d has this article of order %s too; both are sold", first.line, p.order), nil
+	return fmt.Sprintf("line %d has this template of order %s too; both are sold", first.line, p.order), nil
 }
 
 func (s *salesIndex) claimLicense(line int, id string) error {

@@ -19,7 +19,7 @@ var limits = map[string]struct{ title, advice string }{
 	"slots": {"rows of concurrent use",
 		"They take memory for 30 days; quotas are still enforced. Check the memory, and raise the setting devices-max."},
 	"records": {"pages of single records",
-		"At the limit, single records are kept for less than 35 days, denials the longest. " +
+		"At the limit, single records are kept for less than 35 days, refusals the longest. " +
 			"Raise the setting records-max."},
 	"device_use": {"rows of this month's use by device",
 		"At the limit, further use is shown together as others; quotas are still enforced. " +

@@ -107,7 +107,7 @@ func (m *Message) Letter() *outbound.Letter {
 		"Note": note,
 	})
 	if err != nil {
-		panic("alerts: the mail's template: " + err.Error()) // it is given strings alone
+		panic("alerts: the email's template: " + err.Error()) // it is given strings alone
 	}
 	r.HTML = html.String()
 	return r

@@ -32,7 +32,7 @@ import (
 )
 
 const (
-	// perObject entries, one a line, make an object.
+	// perObject entries, one per line, make an object.
 	perObject = 64
 	// objectsMax bounds what is kept; the oldest 64 entries go.
 	objectsMax = 2000
@@ -223,7 +223,7 @@ func targetIn(line []byte) []byte {
 	return nil
 }
 
-// Export is the entries as they were written, oldest first, one a line, in several
+// Export is the entries as they were written, oldest first, one per line, in several
 // parts: what chain.Verify reads.
 func (l *Log) Export(ctx context.Context) (parts [][]byte, err error) {
 	err = l.ledger.Do(ctx, func(c *engine.Core) error {

@@ -10,7 +10,7 @@ import (
 // addressesPage has the addresses that all license keys contain.
 type addressesPage struct {
 	admin.Addresses
-	Set string // those that an operator has set, one a line
+	Set string // those that an operator has set, one per line
 }
 
 func showAddresses(x *pageRequest) error {

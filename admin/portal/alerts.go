@@ -21,7 +21,7 @@ func (p *Portal) alertRoutes() []route {
 		{pattern: "POST /alerts/check", handle: checkAlerts},
 		{pattern: "POST /alerts/test", handle: testAlerts},
 		{pattern: "POST /alerts/mail", handle: setMail},
-		{pattern: "POST /alerts/mail/remove", handle: removeChannel("mail", "No mails are sent any more.")},
+		{pattern: "POST /alerts/mail/remove", handle: removeChannel("mail", "Emails are no longer sent.")},
 		{pattern: "POST /alerts/webhook", handle: setWebhook},
 		{pattern: "POST /alerts/webhook/remove", handle: removeChannel("webhook", "No webhooks are sent any more.")},
 		{pattern: "POST /alerts/thresholds", handle: setThresholds},
@@ -231,7 +231,7 @@ func setMail(x *pageRequest) error {
 		if set.User != "" && set.PasswordSet.IsZero() {
 			warnings = append(warnings, "No password is set. One that was set is for the server, port, certificate and user that it was given for: type it again.")
 		}
-		return x.Done("alerts", "The mail server is set. Send a test to see whether mails arrive.", warnings...)
+		return x.Done("alerts", "The mail server is set. Send a test to see whether emails arrive.", warnings...)
 	})
 }
 

@@ -11,7 +11,7 @@ import (
 func TestAlertsPage(t *testing.T) { // [OPS-1] [ALRT-6]
 	b := newBed(t)
 	v := b.as(access.RoleAdmin)
-	v.page("/alerts").has("Thresholds that are reached", "No message was sent yet", `value="60, 80, 100, 110"`)
+	v.page("/alerts").has("Thresholds reached", "No message was sent yet", `value="60, 80, 100, 110"`)
 	v.post("/alerts/test").has("There is nobody to tell")
 	hook := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	defer hook.Close()
@@ -35,7 +35,7 @@ func TestAlertsForms(t *testing.T) {
 	v.done("/alerts/mail", "host", "mail.example.com", "tls", "tls", "from", "a@example.com", "to", "b@example.com; c@example.com", "user", "u", "password", "hunter2-hunter2", "trust", "any").
 		has("The mail server is set", "port 465", "c@example.com")
 	v.page("/alerts").lacks("hunter2-hunter2")
-	v.done("/alerts/mail/remove").has("No mails are sent any more")
+	v.done("/alerts/mail/remove").has("Emails are no longer sent")
 	v.post("/alerts/portal", "url", "here").has(`id="portal-url-error"`)
 	v.done("/alerts/portal", "url", "https://licenses.example.com/dls").has("https://licenses.example.com/dls/")
 }

@@ -114,7 +114,7 @@ func (d *dayPage) hours(x *pageRequest) error {
 	return nil
 }
 
-// records reads the latest reports, authorizations and denials, which are kept by
+// records reads the latest reports, check-ins and refusals, which are kept by
 // project.
 func (d *dayPage) records(x *pageRequest) error {
 	projects, err := d.projects(x)

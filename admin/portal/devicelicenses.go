@@ -47,7 +47,7 @@ func (x *pageRequest) deviceLicenses(data *deviceLicensesPage) error {
 		return err
 	}
 	x.Place = "devices"
-	return x.Show("device-licenses", "Add a device by hand", data)
+	return x.Show("device-licenses", "Add an offline device", data)
 }
 
 func (x *pageRequest) newDeviceLicense() (admin.NewDeviceLicense, error) {

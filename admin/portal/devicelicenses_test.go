@@ -16,7 +16,7 @@ func TestAddDeviceByHand(t *testing.T) { // [ALONE-2] [ALONE-4]
 	v := b.as(access.RoleAdmin)
 	code := license.DeviceCode{Client: license.UUID{7}, Machine: 0x0001_0002_0003_0004}
 	form := []string{"code", strings.ToLower(code.String()), "item", "1001/device-yearly", "lastDay", "2027-03-31", "label", "<Press 4>"}
-	v.page("/devices").has("Add a device by hand")
+	v.page("/devices").has("Add an offline device")
 	v.post("/device-licenses", "code", "ABCDE").has("it has 5 letters and digits", `value="ABCDE"`)
 	v.post("/device-licenses", form...).has("You can’t take this license back.", "2027-03-31", "&lt;Press 4&gt;")
 	v.page("/device-licenses").lacks("Show the license")

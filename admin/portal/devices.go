@@ -399,7 +399,7 @@ func (s *deviceSearch) Tabs() []tab {
 	tabs := []tab{
 		{State: "", Title: "All"}, {State: "held", Title: "Seat or grant"}, {State: "refused", Title: "Refused"},
 		{State: "blocked", Title: "Blocked"}, {State: "clone", Title: "Copies"},
-		{State: "offline", Title: "Borrowed or by hand"},
+		{State: "offline", Title: "Borrowed or offline license"},
 	}
 	for i := range tabs {
 		tabs[i].Query, tabs[i].Here = s.query(tabs[i].State), tabs[i].State == s.State

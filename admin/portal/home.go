@@ -277,9 +277,9 @@ func denied(denials admin.Statistics) []attention {
 	if total == 0 {
 		return nil
 	}
-	text := words.Number(total) + " authorizations were refused in the last 24 hours"
+	text := words.Number(total) + " check-ins were refused in the last 24 hours"
 	if total == 1 {
-		text = "1 authorization was refused in the last 24 hours"
+		text = "1 check-in was refused in the last 24 hours"
 	}
 	return []attention{{"near", text, strings.Join(reasons[:min(len(reasons), 3)], ", "), "devices?state=refused"}}
 }

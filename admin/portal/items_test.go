@@ -79,7 +79,7 @@ func TestDisputed(t *testing.T) {
 func TestAttentions(t *testing.T) {
 	b, project := stocked(t)
 	v := b.as(access.RoleViewer)
-	v.page("/").has("1 authorization was refused in the last 24 hours", "charge way")
+	v.page("/").has("1 check-in was refused in the last 24 hours", "charge way")
 	b.uses(project, license.Scan, 1, 55)
 	v.page("/").has("DBR (1001/scan): 85 of 100 scans used", "15 are left.")
 	b.uses(project, license.Scan, 1, 16)
@@ -194,7 +194,7 @@ func TestUnusedSeats(t *testing.T) { // [PLAN-3]
 	const item = "/items/1001/device-yearly"
 	v := b.as(access.RoleAdmin)
 	v.page(item).has(`hx-get="items/1001/device-yearly/seats?limit=5"`)
-	v.page(item+"/seats").has("Who holds the seats", "Seats you can still free")
+	v.page(item+"/seats").has("Who holds the seats", "Releases left")
 	b.Time = b.Time.Add(40 * 24 * time.Hour)
 	v = b.as(access.RoleAdmin) // the session has ended
 	held := regexp.MustCompile(`\d+ seats? (is|are) held`)

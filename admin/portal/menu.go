@@ -27,14 +27,14 @@ var settings = pages.Section{Path: "settings", Title: "Settings", Icon: "setting
 	{Path: "settings/backup", Title: "Backup", Icon: "database", ForAdmins: true,
 		Purpose: "Back up now, or on a schedule."},
 	{Path: "alerts", Title: "Alerts", Icon: "bell",
-		Purpose: "A mail or webhook before a quota is used up or a license ends."},
+		Purpose: "An email or webhook before a quota is used up or a license ends."},
 	{Path: "statements", Title: "Statements", Icon: "file-text",
 		Purpose: "Signed usage statements for your vendor."},
 	{Path: "cluster", Title: "Cluster", Icon: "server-2",
 		Purpose: "More servers, so that devices are served when one fails."},
 	{Path: accountsPath, Title: "Accounts", Icon: "shield-lock", ForAdmins: true,
 		Purpose: "Who may log in: accounts, single sign-on, sessions and API tokens."},
-	{Path: "audit", Title: "Audit", Icon: "history",
+	{Path: "audit", Title: "Audit log", Icon: "history",
 		Purpose: "Who changed what. You can undo changes there."},
 }}
 

@@ -143,7 +143,7 @@ func TestStarting(t *testing.T) {
 	if g.status != http.StatusServiceUnavailable || g.header.Get("Retry-After") == "" {
 		t.Errorf("%d", g.status)
 	}
-	g.has("reloads by itself", `http-equiv="refresh"`)
+	g.has("reloads automatically", `http-equiv="refresh"`)
 }
 
 func TestNoSuchPage(t *testing.T) {

@@ -28,7 +28,7 @@ func TestArchiveProject(t *testing.T) {
 		b.call("POST", "projects", admin.NewProject{Name: name}, &made)
 		v.done("/projects/"+made.ID+"/enabled", "enabled", "no").has("Archive", "Delete")
 		if name == "Old yard" {
-			v.done("/projects/"+made.ID+"/archive", "archived", "yes").has("Its history stays", "archived", "List it again")
+			v.done("/projects/"+made.ID+"/archive", "archived", "yes").has("Its history stays", "archived", "Unarchive")
 		}
 	}
 	v.done("/projects/" + made.ID + "/delete").has("is deleted")

@@ -262,7 +262,7 @@ func (d *statisticsPage) tiles(x *pageRequest, s *admin.Statistics) error {
 			name = "Most new devices in a day"
 		}
 		add(name, most, when)
-		add("Authorized, all time", words.Number(ever.Devices), "")
+		add("Checked in, all time", words.Number(ever.Devices), "")
 	case "concurrency":
 		add("Peak in this period", most, when)
 		if quota := d.quota(); quota > 0 {

@@ -99,7 +99,7 @@ func TestDaysOfAZone(t *testing.T) {
 
 	// Who sets none has that of the server.
 	b.call("PUT", "server/zone", admin.Zone{Zone: "Asia/Tokyo"}, nil)
-	v.done("/security/zone", "zone", "").has("You see times of Asia/Tokyo now", "that of the server")
+	v.done("/security/zone", "zone", "").has("You see times of Asia/Tokyo now", "the server’s time zone")
 }
 
 func TestStatisticsOfNothing(t *testing.T) {

@@ -155,7 +155,7 @@ func groups(claims map[string]any, claim string) (list []string, why string) {
 	case claims[claim] == nil:
 		return nil, fmt.Sprintf("the provider sends no claim %q. Add the claim there; some providers, such as Okta, send it only if muster asks for the scope groups", claim)
 	case claim == MailClaim && claims["email_verified"] != true && claims["email_verified"] != "true": // some send text, and some leave false out
-		return nil, "the provider has not verified the mail address of this person"
+		return nil, "the provider has not verified the email address of this person"
 	}
 	return texts(claims[claim]), ""
 }

@@ -27,7 +27,7 @@ func DeviceLabel(c *engine.Core, uuid [16]byte) string {
 	return c.RefusedLabel(uuid)
 }
 
-// Record is one of the latest reports, authorizations or denials of a project
+// Record is one of the latest reports, check-ins or refusals of a project
 // and day; about 1,000 of each are kept, for 35 days [STAT-1], [STAT-4].
 type Record struct {
 	Time    time.Time `json:"time"`             // when the server got the request
@@ -37,9 +37,9 @@ type Record struct {
 	Label   string    `json:"label,omitempty"`  // what people call the device
 	Item    string    `json:"item,omitempty"`   // the item, as LicenseId/ItemId
 	Slot    time.Time `json:"slot,omitzero"`    // the beginning of the 3 minutes in which a report's first use happened
-	Count   uint32    `json:"count,omitempty"`  // scans or pages of a report, instances of an authorization
+	Count   uint32    `json:"count,omitempty"`  // scans or pages of a report, instances of a check-in
 	Module  string    `json:"module,omitempty"` // the module that a report names; missing if it has several
-	Code    int       `json:"code,omitempty"`   // the error code of a denial, such as 120
+	Code    int       `json:"code,omitempty"`   // the error code of a refusal, such as 120
 	State   string    `json:"state,omitempty"`  // for a report: disputed, or rejected after it was counted
 	Text    string    `json:"text,omitempty"`   // what the code means
 

@@ -62,7 +62,7 @@ func (s *Statistics) Location() *time.Location {
 
 // measureLabels are for the measures that have a single line.
 var measureLabels = map[string]string{
-	"devices": "Devices", "new-devices": "New devices", "concurrency": "Concurrent use", "authorizations": "Authorizations",
+	"devices": "Devices", "new-devices": "New devices", "concurrency": "Concurrent use", "authorizations": "Check-ins",
 	"rejected": "Rejected", "not-reported": "Not reported",
 }
 

@@ -21,7 +21,7 @@ type Totals struct {
 	Undated uint64 `json:"undatedLines"`
 	// Device-slots or instance-slots drawn from the overuse budget; only for an item [CDEV-2].
 	OveruseSlots uint64 `json:"overuseSlots"`
-	// The denials of an item are known only since this upgrade of the server; missing if all are known [STAT-5].
+	// The refusals of an item are known only since this upgrade of the server; missing if all are known [STAT-5].
 	DenialsFrom time.Time `json:"denialsFrom,omitzero"`
 }
 
@@ -29,7 +29,7 @@ type Totals struct {
 type DataTotal struct {
 	Name  string `json:"name"`           // the module, or the error code
 	Text  string `json:"text,omitempty"` // what the error code means
-	Total uint64 `json:"total"`          // the number of uses or denials
+	Total uint64 `json:"total"`          // the number of uses or refusals
 }
 
 // Totals reads the sums of all history.

@@ -38,7 +38,7 @@ func (p *program) labCommands() (list []*cobra.Command) {
 		devices    int
 		measure    func(*lab.Lab, context.Context) (*lab.Report, error)
 	}{
-		{"ways", "Measure a report on each way that the SDKs take, beside bare echoes and Redis", 10_000, (*lab.Lab).Ways},
+		{"ways", "Measure a report on each transport of the SDKs, beside bare echoes and Redis", 10_000, (*lab.Lab).Ways},
 		{"morning", "Measure how new devices start beside known ones, and how all come back after a crash and a failover", 1_000_000, (*lab.Lab).Morning},
 		{"peers", "Compare a server with bare echo servers, and with Redis and a script that does the same", 10_000, (*lab.Lab).Peers},
 		{"growth", "Measure the cost of many devices, and of a checkpoint in progress", 10_000_000, (*lab.Lab).Growth},

@@ -16,7 +16,7 @@ func (p *program) widthCommand() *cobra.Command {
 	r := width.Run{Out: p.out}
 	cmd := &cobra.Command{
 		Use: "width", Args: cobra.NoArgs,
-		Short: "Measure memory, reports, pages and the steps of the decider with many customers",
+		Short: "Measure memory, reports, pages and the engine's pauses with many customers",
 		PreRunE: func(*cobra.Command, []string) error {
 			slices.Sort(r.Customers)
 			if r.Rounds < 1 || len(r.Customers) == 0 || r.Customers[0] < 4 {
@@ -47,7 +47,7 @@ func (p *program) sizesCommand() *cobra.Command {
 	var days uint16
 	cmd := &cobra.Command{
 		Use: "sizes", Args: cobra.NoArgs,
-		Short: "Measure the memory of a device and of a project for each way of counting, over simulated years",
+		Short: "Measure the memory of a device and of a project for each charge way, over simulated years",
 		RunE:  p.does(func(ctx context.Context, _ []string) error { return width.Sizes(ctx, p.out, int(days)) }),
 	}
 	cmd.Flags().Uint16Var(&days, "days", 765, "simulate at most so many days")

@@ -94,7 +94,7 @@ func (p *program) restore() *cobra.Command {
 		Short: "Restore an activation server from a backup, after checking it",
 		Long: `restore checks a backup: its pages, the chains of its logs, and the signature of every license file. If nothing is wrong, it becomes the database of the data directory.
 
-The file secrets.key opens the activation codes, the tokens of hosts, the mail password and the webhooks. --replace leaves it in place; copy it into a new directory. Without it, codes keep working but can't be shown, and you set the others again.`,
+The file secrets.key opens the activation codes, the tokens of hosts, the mail server's password and the webhooks. --replace leaves it in place; copy it into a new directory. Without it, codes keep working but can't be shown, and you set the others again.`,
 		Args: cobra.ExactArgs(1),
 	}
 	c.RunE = p.operation(func(args []string) error {

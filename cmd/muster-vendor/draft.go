@@ -88,7 +88,7 @@ var overridable = []string{"key", "passphrase-file", "output", "register", "url"
 // warnOfRepeats keeps the commands that decide what is signed from dropping one of two values of a flag silently.
 func (p *program) warnOfRepeats(c *cobra.Command, signs bool) {
 	signs = signs || c.Flags().Lookup("key") != nil ||
-		slices.Contains([]string{"product", "template", "entitlement", "renew"}, c.Name())
+		slices.Contains([]string{"product", "template", "license", "renew"}, c.Name())
 	for _, below := range c.Commands() {
 		p.warnOfRepeats(below, signs)
 	}

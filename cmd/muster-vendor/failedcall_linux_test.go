@@ -47,7 +47,7 @@ func TestFailedCalls(t *testing.T) {
 			t.Fatal(f)
 		}
 	}
-	t.Logf("%d of %d calls failed; %d entitlements and %d license files are there", failed, len(calls), len(to.sold), len(to.files))
+	t.Logf("%d of %d calls failed; %d licenses and %d license files are there", failed, len(calls), len(to.sold), len(to.files))
 	if failed == 0 && rounds >= 30 { // some calls are rare, and a slow machine makes few rounds
 		t.Error("no call has failed")
 	}

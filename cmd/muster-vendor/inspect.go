@@ -192,7 +192,7 @@ have receipts.`,
 		}),
 	}
 	c.Flags().StringVar(&last, "last", "", "the statement of the same server that you had before")
-	c.Flags().StringVar(&receipts, "receipts", "", "file with receipts of devices, one a line")
+	c.Flags().StringVar(&receipts, "receipts", "", "file with receipts of devices, one per line")
 	c.Flags().BoolVar(&asJSON, "json", false, "print JSON, with the use of each project and day")
 	return c
 }

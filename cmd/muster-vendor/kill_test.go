@@ -163,7 +163,7 @@ func TestKillNine(t *testing.T) {
 		_ = p.Wait()
 		to.kept(t, filepath.Join(dir, store.File))
 	}
-	t.Logf("%d entitlements and %d license files over %d kills", len(to.sold), len(to.files), *kills)
+	t.Logf("%d licenses and %d license files over %d kills", len(to.sold), len(to.files), *kills)
 }
 
 // kept holds what a database has against what was promised.

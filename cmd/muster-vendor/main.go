@@ -117,7 +117,7 @@ var helpGroups = []cli.Group{
 	{Title: "First steps", Commands: []string{"keygen", "trial", "draft", "activate", "help"}},
 	{Title: "License files, without a server", Commands: []string{"revise", "inspect", "verify", "device-license", "statement"}},
 	{Title: "Activation server", Commands: []string{"serve", "status", "signer", "backup", "backups", "restore"}},
-	{Title: "Sales on the activation server", Commands: []string{"product", "template", "customer", "entitlement", "renew", "undelivered", "host", "logo", "links"}},
+	{Title: "Sales on the activation server", Commands: []string{"product", "template", "customer", "license", "renew", "undelivered", "host", "logo", "links"}},
 	{Title: "Messages of the activation server", Commands: []string{"mail", "webhook", "messages", "test-messages"}},
 	{Title: "Access to the activation server", Commands: []string{"account", "login-link", "token", "audit"}},
 	{Title: "This program", Commands: []string{"completion"}},

@@ -174,7 +174,7 @@ func TestRestoreNeedsTheKeyForSecrets(t *testing.T) {
 		t.Errorf("the backup has %q", found)
 	}
 
-	if said := muster(t, 0, "restore", backup, "--data", restored); !strings.Contains(said, "opens the mail password and the webhooks") {
+	if said := muster(t, 0, "restore", backup, "--data", restored); !strings.Contains(said, "opens the mail server's password and the webhooks") {
 		t.Errorf("the restore says: %s", said)
 	}
 	p = startProcess(t, restored)

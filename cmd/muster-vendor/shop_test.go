@@ -52,7 +52,7 @@ func TestShop(t *testing.T) {
 	}
 	var list api.EntitlementList
 	if err := p.send(p.staff, p.token, "GET", "entitlements?search=a-1001", "", "", &list); err != nil || len(list.Entitlements) != 1 {
-		t.Errorf("%d entitlements, %v", len(list.Entitlements), err)
+		t.Errorf("%d licenses, %v", len(list.Entitlements), err)
 	}
 	sold := list.Entitlements[0]
 	if said := buy("--renew", "A-100", "P-1", "12"); !strings.Contains(said, "order A-100: 0 licenses have") {
@@ -84,7 +84,7 @@ func TestShop(t *testing.T) {
 	}
 	for _, step := range []struct{ args, want string }{
 		{"A-1002 Röntgen it@example.com pack 2x 200001", p.customers + "c/"},
-		{"--renew A-1002 P-2 12", "add the article"},
+		{"--renew A-1002 P-2 12", "add the template"},
 		{"--renew A-1002 P-2 12 pack", "renewed until"},
 		{"--renew A-1002 P-2 12 reader-pro", "renewed until"},
 		{"--refund A-1002", "refunded"},

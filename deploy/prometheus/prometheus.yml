@@ -9,7 +9,7 @@ rule_files:
 scrape_configs:
   - job_name: muster
     static_configs:
-      # For a cluster, list each node. A load balancer would hide the leader, whose metrics most alarms need.
+      # For a cluster, list each node. A load balancer would hide the leader, whose metrics most alerts need.
       - targets: ["127.0.0.1:48080"]
     # From another machine, or with --metrics-token:
     #   muster token create --name prometheus --scope metrics

@@ -31,12 +31,12 @@ groups:
           summary: "muster at {{ $labels.instance }} has suspended licenses, and refuses their devices (113)"
           remedy: "muster help MusterItemsSuspended"
       - alert: MusterProblem
-        # These kinds have alarms of their own.
+        # These kinds have alerts of their own.
         expr: muster_problems{kind!~"items-suspended|disk-low|checkpoint|backup|clock|cluster"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "muster at {{ $labels.instance }} has a lasting problem: {{ $labels.kind }}; muster status says what to do"
+          summary: "muster at {{ $labels.instance }} has a health problem: {{ $labels.kind }}; muster status says what to do"
           remedy: "muster help MusterProblem"
       - alert: MusterClockJumped
         expr: muster_clock_offset_seconds != 0

@@ -25,7 +25,7 @@ var newerFields = []NewerField{
 	{ObjectAccount, "zone", Level3, "personal time zones"},
 	{ObjectSession, "link", Level3, "login links"},
 	{ObjectAlertSettings, "mail.oauth", Level3, "mail servers with OAuth"},
-	{ObjectAlertSettings, "monthly", Level3, "reports by mail"},
+	{ObjectAlertSettings, "monthly", Level3, "reports by email"},
 	{ObjectAlertSettings, "thresholds.runsOutDays", Level3, "alerts before a quota runs out"},
 	{ObjectProject, "noBorrowing", Level4, "the setting for borrowing"},
 	{ObjectProject, "allow", Level5, "allow lists"},

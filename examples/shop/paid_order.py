@@ -3,13 +3,13 @@
 
 Call it from your shop, with MUSTER_VENDOR_URL and MUSTER_VENDOR_TOKEN in the environment:
 
-    paid_order.py ORDER NAME MAIL TEMPLATE QUOTA [CUSTOMER]   an article of an order is paid
+    paid_order.py ORDER NAME MAIL TEMPLATE QUOTA [CUSTOMER]   a product of an order is paid
     paid_order.py --renew ORDER PAYMENT MONTHS [TEMPLATE]     a further payment for it
     paid_order.py --refund ORDER [TEMPLATE]                   its money went back
     paid_order.py --facts <facts.json                         the present facts of a sale
 
-QUOTA replaces the article's own quota. For a number of articles, write 1x, 2x and so on.
-TEMPLATE chooses one article of an order; a refund without it is for all.
+QUOTA replaces the template's own quota. For a number of copies, write 1x, 2x and so on.
+TEMPLATE chooses one product of an order; a refund without it is for all.
 CUSTOMER is the customer's number in your shop: all orders with it belong to one customer.
 Without it, the customer is found by NAME and MAIL together, or made.
 
@@ -62,7 +62,7 @@ def entitle(order, name, mail, template, quota, customer=None):
 
 
 def quantity(text: str) -> Json:
-    """Reads a quota, such as 50, or a number of articles, such as 2x."""
+    """Reads a quota, such as 50, or a number of copies, such as 2x."""
     if not text.endswith("x"):
         return {"terms": {"Quota": int(text)}}
     if int(text[:-1]) < 1:
@@ -75,7 +75,7 @@ def entitlements_of(order: str, template: str = "") -> list[Json]:
     found: list[Json] = call("GET", "entitlements?" + urllib.parse.urlencode({"order": order, "limit": 1000}))["entitlements"]
     found = [sold for sold in found if order and template in ("", sold.get("template"), sold.get("line"))]
     if not found:
-        raise RuntimeError("0 licenses have this order number and article; send the sale first")
+        raise RuntimeError("0 licenses have this order number and template; send the sale first")
     if len({sold["organization"] for sold in found}) > 1:
         raise RuntimeError("several customers have this order number; change the license in the portal")
     return found
@@ -85,7 +85,7 @@ def entitlement_of(order: str, template: str = "") -> Json:
     """Finds the one entitlement of an order, or of one of its articles."""
     found = entitlements_of(order, template)
     if len(found) > 1:
-        raise RuntimeError(f"{len(found)} licenses have this order number; add the article as the last argument")
+        raise RuntimeError(f"{len(found)} licenses have this order number; add the template as the last argument")
     return found[0]
 
 

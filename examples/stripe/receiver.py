@@ -59,7 +59,7 @@ def check(shop: Shop) -> None:
     shop.check_access()
     articles = [(price, article) for price, article in shop.articles() if article and article != NO_LICENSE]
     for price, article in articles:
-        print(f"article {article}: {price}")
+        print(f"template {article}: {price}")
     if not articles:
         print(f"No price sells a license yet. In Stripe, give a product the metadata {ARTICLE_KEY}.")
     if "_test_" in setting("STRIPE_API_KEY"):

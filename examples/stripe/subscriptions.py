@@ -82,8 +82,8 @@ class Subscription:
         self.item = licenses[0][0] if licenses else None
         self.article = licenses[0][1] if licenses else None
         if len(licenses) > 1 and self.subscription.status in RUNNING:
-            self.doubts.append(f"the subscription has several articles, and only {self.article} is delivered; make one "
-                               f'article with all items, and give the other prices the article "{NO_LICENSE}"')
+            self.doubts.append(f"the subscription has several templates, and only {self.article} is delivered; make one "
+                               f'template with all items, and give the other prices the template "{NO_LICENSE}"')
 
     def facts(self) -> Facts | None:
         """Goes back to the newest paid time; None before the first payment.
@@ -96,8 +96,8 @@ class Subscription:
         all_paid = True
         for bill in self._bills():
             if not self.item and self.has_unmarked and self.subscription.status in RUNNING and not self.doubts:
-                self.doubts.append(f"the subscription was for article {bill.plan['template']}, and now names none; "
-                                   f'give its product the metadata {ARTICLE_KEY}: an article, or "{NO_LICENSE}"')
+                self.doubts.append(f"the subscription was for template {bill.plan['template']}, and now names none; "
+                                   f'give its product the metadata {ARTICLE_KEY}: a template, or "{NO_LICENSE}"')
             if (refund or not self.item) and bill.end <= self.now:
                 break
             if bill.later and not self._counts(bill.later.invoice):

@@ -101,7 +101,7 @@ func (c *Control) CheckName(name string) error {
 			name, proposal)
 	}
 	if name == Local || name == Anonymous || slices.Contains(c.policy.Reserved, name) {
-		return web.Invalid("name", "account name %q: in the audit that is the server itself; take another", name)
+		return web.Invalid("name", "account name %q: in the audit log that is the server itself; take another", name)
 	}
 	return nil
 }

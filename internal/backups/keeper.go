@@ -218,7 +218,7 @@ func (k *Keeper) prune(added File, keep int) {
 	err := k.Folder.Prune(added, keep, earlier)
 	k.Problems.Note(k.PruningFails(), err)
 	if err != nil {
-		k.Log.Warn("old backups could not be removed; remove them by hand", "error", err)
+		k.Log.Warn("old backups could not be removed; remove them manually", "error", err)
 	}
 }
 

@@ -57,6 +57,6 @@ func (k *Keeper) Failures() []problems.Lasting {
 func (k *Keeper) PruningFails() problems.Lasting {
 	return problems.Lasting{
 		Kind: problems.DataDirectory, Subject: "backups", Page: Page, Text: "old backups can't be removed",
-		Advice: `remove them by hand, and run "` + k.Folder.program() + ` backups now"`,
+		Advice: `remove them manually, and run "` + k.Folder.program() + ` backups now"`,
 	}
 }

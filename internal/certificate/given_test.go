@@ -77,7 +77,7 @@ func TestGivenCertificate(t *testing.T) {
 		"in order":           {leaf.pem() + between.pem(), key, "", ""},
 		"issuer first":       {between.pem() + leaf.pem(), key, "", ""},
 		"from the root down": {root.pem() + between.pem() + leaf.pem(), key, "", ""},
-		"from a mail": {
+		"from an email": {
 			"> " + strings.ReplaceAll(leaf.pem()+between.pem(), "\n", "\n> "), strings.ReplaceAll(key, "\n", `\n`), "", "",
 		},
 		"DER":                {string(leaf.cert.Raw) + string(between.cert.Raw), key, "", ""},

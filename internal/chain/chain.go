@@ -172,7 +172,7 @@ type Verified struct {
 func Verify(data []byte) (Verified, error) {
 	var v Verified
 	if len(bytes.TrimSpace(data)) == 0 {
-		return v, errors.New("the audit is empty")
+		return v, errors.New("the audit log is empty")
 	}
 	lines := Lines(data)
 	redacted := redactionsIn(lines)

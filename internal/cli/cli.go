@@ -16,7 +16,7 @@ import (
 
 // Finish applies the shared rules to all commands of a program. Call it after the last one is added.
 func Finish(root *cobra.Command, groups []Group) {
-	root.PersistentFlags().BoolP(yesFlag, "y", false, "answer yes to the question before a lasting change")
+	root.PersistentFlags().BoolP(yesFlag, "y", false, "answer yes to the question before a permanent change")
 	root.PersistentPreRunE = func(cmd *cobra.Command, args []string) error {
 		warnOfEmptyFilters(cmd)
 		return checkNewName(cmd, args)

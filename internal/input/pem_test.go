@@ -91,7 +91,7 @@ func TestPEMInAllItsForms(t *testing.T) {
 		"Slack":                     "```" + with("A", "A\u200b") + "```",
 		"HTML":                      "<p>" + strings.ReplaceAll(html.EscapeString(with("\n", "\n> ")), "\n", "<br />"),
 		"XML":                       with("\n", "&#13;&#10;", "+", "&#43;"),
-		"the source of a mail":      quotedPrintable(want),
+		"the source of an email":    quotedPrintable(want),
 		"a header of nginx":         url.PathEscape(want),
 		"a secret of Kubernetes":    base64.StdEncoding.EncodeToString([]byte(want)) + "\n",
 		"older labels":              armored("X509 CERTIFICATE", first) + trusted,

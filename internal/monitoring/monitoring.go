@@ -55,9 +55,9 @@ func (l errorLog) Println(words ...any) {
 
 var (
 	descProblems = prometheus.NewDesc("muster_problems",
-		`Lasting problems of the server, by kind. The command "status" says what to do.`, []string{"kind"}, nil)
+		`Health problems of the server, by kind. The command "status" says what to do.`, []string{"kind"}, nil)
 	descBackupLast = prometheus.NewDesc("muster_backup_last_timestamp_seconds",
-		"When the last complete backup was made, by schedule, by hand or as a download; 0: none is known.", nil, nil)
+		"When the last complete backup was made, by schedule, manually or as a download; 0: none is known.", nil, nil)
 	descBackupInterval = prometheus.NewDesc("muster_backup_interval_seconds",
 		"The time between scheduled backups; 0: the schedule is off.", nil, nil)
 	descBackupFailed = prometheus.NewDesc("muster_backup_failed",

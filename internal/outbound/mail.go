@@ -36,7 +36,7 @@ type Mail struct {
 	Port     int     `json:"port" api:"optional"`  // the TCP port; default: 587 for starttls, 465 for tls, 25 for none
 	TLS      TLSMode `json:"tls" api:"optional"`   // how the connection is encrypted; default: starttls
 	Trust    Trust   `json:"trust" api:"optional"` // which TLS certificate of the other side is accepted
-	From     string  `json:"from"`                 // the sender's mail address
+	From     string  `json:"from"`                 // the sender's email address
 	To       string  `json:"to"`                   // the recipients' addresses, separated by ";"
 	CC       string  `json:"cc,omitempty"`         // the addresses that get a copy, separated by ";"
 	BCC      string  `json:"bcc,omitempty"`        // the addresses that get a blind copy, separated by ";"
@@ -117,20 +117,20 @@ func unprintable(text string) bool {
 
 func (m *Mail) checkAddresses() error {
 	if list, err := addressesIn(m.From); err != nil || len(list) != 1 {
-		return NewFault("from", "%q: expected one mail address, such as muster@example.com", m.From)
+		return NewFault("from", "%q: expected one email address, such as muster@example.com", m.From)
 	}
 	for _, f := range []struct{ field, text string }{{"to", m.To}, {"cc", m.CC}, {"bcc", m.BCC}} {
 		if list, err := addressesIn(f.text); err != nil || len(list) > addressesMax {
-			return NewFault(f.field, "%q: expected at most %d mail addresses, separated by \";\"", f.text, addressesMax)
+			return NewFault(f.field, "%q: expected at most %d email addresses, separated by \";\"", f.text, addressesMax)
 		}
 	}
 	if list, _ := addressesIn(m.To); len(list) == 0 {
-		return NewFault("to", "expected a mail address, or several separated by \";\"")
+		return NewFault("to", "expected an email address, or several separated by \";\"")
 	}
 	return nil
 }
 
-var errAddress = errors.New("a mail address has no line ends and no control characters")
+var errAddress = errors.New("an email address has no line ends and no control characters")
 
 // addressesIn reads addresses separated by ";". What could begin a header of its
 // own is refused before anything is made of it.
@@ -178,7 +178,7 @@ func (m *Mail) compose(l *Letter) (*mail.Msg, error) {
 		out.BccMailAddress(list(m.BCC)...)
 	}
 	if err := errors.Join(errs...); err != nil || len(from) != 1 {
-		return nil, fmt.Errorf("the mail addresses do not read: %w", err)
+		return nil, fmt.Errorf("the email addresses do not read: %w", err)
 	}
 	out.FromMailAddress(from[0])
 	out.Subject(l.Subject)

@@ -214,7 +214,7 @@ func TestMail(t *testing.T) { // [ALRT-6]
 				t.Errorf("TLS %t, user %q", got.tls, got.user)
 			}
 			if bytes.Contains(got.data, []byte("dora")) || bytes.Contains(got.data, []byte("eve@")) {
-				t.Error("the mail names those of BCC")
+				t.Error("the email names those of BCC")
 			}
 			readable(t, got.data)
 		})
@@ -277,7 +277,7 @@ func TestMailRefused(t *testing.T) {
 				t.Errorf("the error holds the password: %v", err)
 			}
 			if len(s.mails) > 0 {
-				t.Error("a mail arrived all the same")
+				t.Error("an email arrived all the same")
 			}
 		})
 	}
@@ -304,7 +304,7 @@ func TestMailPartlyRefused(t *testing.T) {
 		t.Errorf("error %v", err)
 	}
 	if len(s.mails) != 2 {
-		t.Errorf("%d mails arrived, want 2", len(s.mails))
+		t.Errorf("%d emails arrived, want 2", len(s.mails))
 	}
 	d := Delivery{State: Pending}
 	if d.Note(err, 100); d.State != Delivered || !strings.Contains(d.Error, "gone@") {
@@ -323,7 +323,7 @@ func TestMailPartlyRefused(t *testing.T) {
 	}
 	l.Time = time.Now().Add(-patience)
 	if err := send(t, m, l); !errors.As(err, new(*PartlyRefused)) || len(s.mails) != 3 {
-		t.Errorf("%v, %d mails", err, len(s.mails))
+		t.Errorf("%v, %d emails", err, len(s.mails))
 	}
 }
 

@@ -45,7 +45,7 @@ type Attempt struct {
 }
 
 // ErrUnwritable means that a mail could not be composed. The other mails go on.
-var ErrUnwritable = errors.New("the mail can't be written")
+var ErrUnwritable = errors.New("the email can't be written")
 
 // Start runs a pass for each receiver in a goroutine of its own, so that a slow one delays no other.
 // failed gets the errors of [Queue.Pass].

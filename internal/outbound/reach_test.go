@@ -38,7 +38,7 @@ func TestReach(t *testing.T) {
 	for _, mode := range []TLSMode{StartTLS, TLS, NoTLS} {
 		mail := Mail{Host: "169.254.169.254", TLS: mode, From: "a@example.com", To: "b@example.com"}
 		if err := send(t, mail, letter()); err == nil || !strings.Contains(err.Error(), "to which no messages go") {
-			t.Errorf("mail, %s: %v", mode, err)
+			t.Errorf("email, %s: %v", mode, err)
 		}
 	}
 }

@@ -33,6 +33,9 @@ func (d Default) Version() string {
 	return Needs{Release: d.Needs}.Version()
 }
 
+// Notable is [Needs.Notable] for the release that knows the term.
+func (d Default) Notable() bool { return Needs{Release: d.Needs}.Notable() }
+
 // Newer lists the terms that have a better value than what the items of a license say or leave out.
 func Newer(items []license.Item) (list []Default) {
 	add := func(it license.Item, field, value, effect string) {

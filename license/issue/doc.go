@@ -24,5 +24,5 @@
 //
 // A mistake in a description or a revision is a [*Fault], and one in the terms of
 // a license a *license.Error; both name the field as the license text does. An
-// error may join several of them, one a line, so that all mistakes show at once.
+// error may join several of them, one per line, so that all mistakes show at once.
 package issue

@@ -30,6 +30,10 @@ func NeedsFor(newer []license.NewerTerm) *Needs {
 	return &Needs{last.String(), Named(reasons)}
 }
 
+// Notable reports whether the portals mention the need. They leave out the releases before 1.0, which few servers run.
+// Commands and the API always name it.
+func (n Needs) Notable() bool { return n.Release != "" && !strings.HasPrefix(n.Release, "0.") }
+
 // String is a sentence.
 func (n Needs) String() string {
 	return fmt.Sprintf("Servers need %s, because of %s.", n.Version(), joined(n.Terms))

@@ -80,7 +80,7 @@ func TestStatementSurvivesMail(t *testing.T) {
 	}
 	for line := range strings.Lines(text) {
 		if len(line) > 90 {
-			t.Errorf("mail breaks the line %q", line)
+			t.Errorf("email breaks the line %q", line)
 		}
 	}
 }

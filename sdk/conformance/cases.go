@@ -93,7 +93,7 @@ var cases = []namedCase{
 	{"started: usage is sent at the end and at an exception", fourth(endsByItself)},
 	{"started: an application that handles the signals", fourth(handlesSignal)},
 	{"started: close leaves no thread", fourth(noThreadLeft)},
-	{"activation code: a pasted mail, and a restart without the portal", fifth(pastedMail)},
+	{"activation code: a pasted email, and a restart without the portal", fifth(pastedMail)},
 	{"activation code: missing, mistyped, unknown", fifth(wrongCodes)},
 	{"activation code: a full license, and a freed seat", fifth(fullLicense)},
 	{"activation code: a refund", fifth(refund)},

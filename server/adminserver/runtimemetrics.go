@@ -66,10 +66,10 @@ func (a *Server) runtimeSource() metrics.RuntimeSource {
 	f, u, s := &n.Port.Stats, &n.Port.UDP, &n.Service.Stats
 	return metrics.RuntimeSource{
 		Histograms: []metrics.RuntimeHistogram{
-			histogram("muster_batch_requests", "Requests that one event loop handed to the decider at once.", func(s *decider.Stats) *decider.Histogram { return &s.BatchSize }),
+			histogram("muster_batch_requests", "Requests that one event loop handed to the engine at once.", func(s *decider.Stats) *decider.Histogram { return &s.BatchSize }),
 			histogram("muster_journal_commit_seconds", "Time to write and sync one journal entry.", func(s *decider.Stats) *decider.Histogram { return &s.CommitSeconds }),
-			histogram("muster_checkpoint_pause_seconds", "Pause of the decider at the start of a checkpoint, and for each of its steps.", func(s *decider.Stats) *decider.Histogram { return &s.CopySeconds }),
-			histogram("muster_edit_seconds", "Time that the decider spent on one edit or query of an operator. Devices wait meanwhile.", func(s *decider.Stats) *decider.Histogram { return &s.EditSeconds }),
+			histogram("muster_checkpoint_pause_seconds", "Pause of the engine at the start of a checkpoint, and for each of its steps.", func(s *decider.Stats) *decider.Histogram { return &s.CopySeconds }),
+			histogram("muster_edit_seconds", "Time that the engine spent on one edit or query of an operator. Devices wait meanwhile.", func(s *decider.Stats) *decider.Histogram { return &s.EditSeconds }),
 		},
 		Counters: append(cluster.Counters,
 			decided("muster_journal_entries_total", "Journal entries written.", func(s *decider.Stats) *atomic.Uint64 { return &s.Entries }),
@@ -120,7 +120,7 @@ func (a *Server) runtimeSource() metrics.RuntimeSource {
 				}
 				return 0
 			}),
-			decided("muster_streams", "Rows of the device table: streams of client UUIDs.", func(s *decider.Stats) *atomic.Uint64 { return &s.Devices }),
+			decided("muster_streams", "Rows of the device table: one for each application on a device.", func(s *decider.Stats) *atomic.Uint64 { return &s.Devices }),
 			decided("muster_journal_index", "Index of the last durable journal entry.", func(s *decider.Stats) *atomic.Uint64 { return &s.Index }),
 			decided("muster_checkpoint_failures", "Consecutive checkpoints that could not be written.", func(s *decider.Stats) *atomic.Uint64 { return &s.FailedPasses }),
 			decided("muster_checkpoint_index", "Journal index at which the last complete checkpoint began.", func(s *decider.Stats) *atomic.Uint64 { return &s.PassIndex }),

@@ -96,7 +96,7 @@ func (b *buyer) shop() {
 		b.stop("cancels", "canceled")
 	case b.paid.recurs() && (b.chance(300) || now.Sub(b.begins) < week && b.chance(15)):
 		b.paid.article, b.paid.articles = oneOf(b.random, "basic", "pro", "locked"), 1+b.random.IntN(3)
-		b.tell("changes the article")
+		b.tell("changes the template")
 	}
 }
 

@@ -19,7 +19,7 @@ func (m *market) editArticle() {
 		name := oneOf(m.random, "basic", "pro", "locked")
 		m.quotas[name] = 1 + m.random.IntN(3)
 		m.putArticle(name)
-		m.met["an article is edited"]++
+		m.met["a template is edited"]++
 	}
 }
 
@@ -64,7 +64,7 @@ func (b *buyer) judgeSale() {
 			b.sold = soldAs{e.Template, b.quotas[e.Template]}
 		}
 		if want := strconv.Itoa(b.sold.each * max(e.Articles, 1)); e.Items[0]["Quota"] != want {
-			b.breach("an article keeps the quota that was sold", "%d of %v have %s", e.Articles, b.sold, e.Items[0]["Quota"])
+			b.breach("a template keeps the quota that was sold", "%d of %v have %s", e.Articles, b.sold, e.Items[0]["Quota"])
 		}
 		i := slices.IndexFunc(e.Items, func(item signer.Terms) bool { return item["ItemId"] == "plug-in" })
 		if i >= 0 && e.Items[i]["Expiry"][:len(time.DateOnly)] != b.plugIn {

@@ -25,10 +25,10 @@ const (
 
 // lifeEvents must all be met by coveringLives.
 var lifeEvents = []string{
-	"buys", "pays", "fails to pay", "pays late", "cancels", "is refunded", "changes the article", "gets a new PC",
+	"buys", "pays", "fails to pay", "pays late", "cancels", "is refunded", "changes the template", "gets a new PC",
 	"goes offline", "a message comes late", "a message comes twice", "a message comes out of order",
 	"a restore loses the sale", "a restore loses a change", "the host is restored", "the guest number is refused",
-	buysPlugIn, "an article is edited", "pays arrears", "the mail with the code fails",
+	buysPlugIn, "a template is edited", "pays arrears", "the email with the code fails",
 }
 
 const coveringLives = 1000
@@ -189,7 +189,7 @@ func (m *market) audit() {
 			known[e.License] = true
 		}
 		if b.steady && b.mails > 1+b.mailsRepeated {
-			b.breach("a regular subscriber gets one mail", "%d mails", b.mails)
+			b.breach("a regular subscriber gets one email", "%d emails", b.mails)
 		}
 	}
 	for _, f := range onHost.LicenseFiles {

@@ -109,11 +109,11 @@ func (b *buyer) awaitCode() {
 		b.breach("a paying buyer gets his code", "%v", b.told)
 		return
 	}
-	b.note("the mail with the code fails")
+	b.note("the email with the code fails")
 	var summary api.Summary
 	check(b.staff("GET", "summary", nil, &summary))
 	if len(summary.Problems) == 0 {
-		b.breach("an undelivered code is a lasting problem", "%v", b.told)
+		b.breach("an undelivered code is a health problem", "%v", b.told)
 	}
 }
 
@@ -128,7 +128,7 @@ func (m *market) readMails() {
 // read holds a mail's code against the order. Each mail to a buyer has one, in its link.
 func (b *buyer) read(mail letter) {
 	b.mails++
-	b.note("gets a mail")
+	b.note("gets an email")
 	opened := b.opens(mail.code)
 	switch own := func(e api.Entitlement) bool { return e.License == opened }; {
 	case !slices.ContainsFunc(b.salesOf(b.order), own):

@@ -88,9 +88,9 @@ func (b *buyer) judgeWork(grant *license.Grant) {
 	case grant.Expires <= time.Now().Unix() && time.Now().Unix() < grant.GraceUntil:
 		b.breach("no paying buyer is warned", "%v", promised)
 	case slices.ContainsFunc(grant.Modules, isPro) != (promised.article == "pro"):
-		b.breach("the program gets the article that was paid", "%v has %v", promised, grant.Modules)
+		b.breach("the program gets the template that was paid", "%v has %v", promised, grant.Modules)
 	case promised.articles > 1 && !b.pc.offline() && b.seats().Quota != uint64(promised.articles*b.sold.each):
-		b.breach("the license has the articles that were paid", "%v has %d", promised, b.seats().Quota)
+		b.breach("the license has the templates that were paid", "%v has %d", promised, b.seats().Quota)
 	}
 }
 

@@ -44,7 +44,7 @@ type clusterFile struct {
 	Alone bool `json:"alone,omitempty"`
 	// NewKey says that the nodes which were given up don't know this one's key.
 	NewKey bool `json:"newKey,omitempty"`
-	// By names the caller who asked for that, for the audit.
+	// By names the caller who asked for that, for the audit log.
 	By string `json:"by,omitempty"`
 	others
 }

@@ -59,7 +59,7 @@ type nodeInfo struct {
 	LeftRunning []string `json:"leftRunning,omitempty"`
 	// Refusing says why clients can't connect to some of its ports.
 	Refusing []string `json:"refusing,omitempty"`
-	// Problems are the other lasting problems of its machine, since only the leader sends alerts.
+	// Problems are the other health problems of its machine, since only the leader sends alerts.
 	Problems []string `json:"problems,omitempty"`
 	// Reigns are those that its cluster has had.
 	Reigns []cluster.Reign `json:"reigns,omitempty"`

@@ -139,7 +139,7 @@ func (a *connection) activationCommands() *cobra.Command {
 		})
 	stop := a.command("stop LICENSE", "End all contact with the vendor; the license stays",
 		cobra.ExactArgs(1), func(s *session, args []string) error {
-			question := fmt.Sprintf("End the contact with the vendor of license %s? The license stays. "+
+			question := fmt.Sprintf("Stop contacting the vendor of license %s? The license stays. "+
 				"To get newer revisions again, you need its activation link.", args[0])
 			return s.remove(question, remote.Path("activations", args[0]), "the vendor of license %s is no longer contacted", args[0])
 		})

@@ -33,7 +33,7 @@ func (a *connection) alertCommands() *cobra.Command {
 			showMet(t, v.Alerts)
 		})
 	})
-	return cli.Parent("alerts", "Usage alerts: thresholds, mail, webhooks, deliveries",
+	return cli.Parent("alerts", "Usage alerts: thresholds, email, webhooks, deliveries",
 		show, check, a.testAlerts(), a.alertLog(), a.alertThresholds(), a.alertMail(), a.alertWebhook(), a.alertPortal(), a.alertMonthly())
 }
 
@@ -106,7 +106,7 @@ func undelivered(m *admin.AlertMessage) error {
 }
 
 func (a *connection) testAlerts() *cobra.Command {
-	return a.command("test", "Send a test message by mail and webhook", cobra.NoArgs, func(s *session, _ []string) error {
+	return a.command("test", "Send a test message by email and webhook", cobra.NoArgs, func(s *session, _ []string) error {
 		var m admin.AlertMessage
 		if err := s.call(http.MethodPost, remote.Path("alerts", "test"), nil, &m); err != nil {
 			return err
@@ -194,7 +194,7 @@ func (a *connection) alertThresholds() *cobra.Command {
 
 // alertMonthly turns the monthly reports by mail on or off.
 func (a *connection) alertMonthly() *cobra.Command {
-	return a.command("monthly on|off", "Mail the monthly report to the recipients of alerts", cobra.ExactArgs(1), func(s *session, args []string) error {
+	return a.command("monthly on|off", "Email the monthly report to the recipients of alerts", cobra.ExactArgs(1), func(s *session, args []string) error {
 		if args[0] != "on" && args[0] != "off" {
 			return remote.Usage("%q: give on or off", args[0])
 		}
@@ -243,7 +243,7 @@ func (a *connection) alertMail() *cobra.Command {
 			fmt.Fprintln(s.notice, "no password is set; one that was set is for the server, port, certificate and user that it was given for: give it again with --password-file")
 		}
 		s.lines(kept)
-		return s.show(func(t *table) { t.line("mails go to %s; next: muster alerts test", in.To) })
+		return s.show(func(t *table) { t.line("emails go to %s; next: muster alerts test", in.To) })
 	})
 	f := set.Flags()
 	f.StringVar(&in.Host, "host", "", "mail server, a name or an IP address, with or without :PORT")
@@ -255,11 +255,11 @@ func (a *connection) alertMail() *cobra.Command {
 	f.StringVar(&in.BCC, "bcc", "", "recipients of a blind copy, separated by \";\"")
 	f.StringVar(&in.User, "user", "", "name to log in with (default: no login)")
 	f.StringVar(&passwordFile, "password-file", "", "file with the password; - for standard input (default: keep the current one)")
-	f.StringVar(&in.OAuth.TokenURL, "oauth-token-url", "", "log in with OAuth, as Microsoft 365 wants it: https://login.microsoftonline.com/TENANT/oauth2/v2.0/token; the password is the application's secret")
+	f.StringVar(&in.OAuth.TokenURL, "oauth-token-url", "", "log in with OAuth, for Microsoft 365: https://login.microsoftonline.com/TENANT/oauth2/v2.0/token; the password is the application's secret")
 	f.StringVar(&in.OAuth.ClientID, "oauth-client-id", "", "id of the application")
 	f.StringVar(&in.OAuth.Scope, "oauth-scope", "", "scope to ask for (default: that of Microsoft 365)")
 	trust.Add(f)
-	return cli.Parent("mail", "Set or remove the mail server", set, a.removeAlertChannel("mail"))
+	return cli.Parent("mail", "Set or remove the mail server", set, a.removeAlertChannel("mail", "email"))
 }
 
 func (a *connection) alertWebhook() *cobra.Command {
@@ -291,15 +291,15 @@ func (a *connection) alertWebhook() *cobra.Command {
 		return s.show(func(t *table) { t.line("webhooks go to %s; next: muster alerts test", v.URL) })
 	})
 	set.Flags().StringVar(&secretFile, "secret-file", "", "file with the secret that signs the webhooks; - for standard input (default: keep the current one)")
-	set.Flags().BoolVar(&in.Audit, "audit", false, "send the entries of the audit too: who changed what; =false ends that")
+	set.Flags().BoolVar(&in.Audit, "audit", false, "also send the audit log: who changed what; =false ends that")
 	trust.Add(set.Flags())
-	return cli.Parent("webhook", "Set or remove the webhook", set, a.removeAlertChannel("webhook"))
+	return cli.Parent("webhook", "Set or remove the webhook", set, a.removeAlertChannel("webhook", "webhook"))
 }
 
-func (a *connection) removeAlertChannel(channel string) *cobra.Command {
-	cmd := a.command("remove", "Turn off "+channel+" notifications", cobra.NoArgs, func(s *session, _ []string) error {
-		question := fmt.Sprintf("Turn off alerts by %s? The server forgets their settings and their secret.", channel)
-		return s.remove(question, remote.Path("alerts", channel), "alerts by %s are turned off", channel)
+func (a *connection) removeAlertChannel(channel, name string) *cobra.Command {
+	cmd := a.command("remove", "Turn off "+name+" notifications", cobra.NoArgs, func(s *session, _ []string) error {
+		question := fmt.Sprintf("Turn off alerts by %s? The server forgets their settings and their secret.", name)
+		return s.remove(question, remote.Path("alerts", channel), "alerts by %s are turned off", name)
 	})
 	return cli.Asks(cmd, "first")
 }

@@ -37,7 +37,7 @@ func (a *connection) auditCommands() *cobra.Command {
 	list.Flags().String("search", "", "only entries with these words, such as a project's name")
 	list.Flags().Uint64("before", 0, "only entries below this number")
 	list.Flags().Uint64("limit", 100, "maximum number of entries")
-	export := a.command("export", "Print the whole audit, oldest first, one entry a line", cobra.NoArgs, func(s *session, _ []string) error {
+	export := a.command("export", "Print the whole audit log, oldest first, one entry a line", cobra.NoArgs, func(s *session, _ []string) error {
 		return s.printed(remote.Path("audit", "export"))
 	})
 	undo := a.command("undo NUMBER", "Undo a change, by the number of its entry", cobra.ExactArgs(1), func(s *session, args []string) error {
@@ -45,7 +45,7 @@ func (a *connection) auditCommands() *cobra.Command {
 			t.line("undone: %s of %s by %s", undone.What, undone.Target, undone.Who)
 		})
 	})
-	return cli.Parent("audit", "Show, export and verify the audit, and undo changes in it", list, export, undo, auditVerifyCommand())
+	return cli.Parent("audit", "Show, export and verify the audit log, and undo changes in it", list, export, undo, auditVerifyCommand())
 }
 
 func auditChange(e *chain.Entry) string {
@@ -67,7 +67,7 @@ func orNothing(data []byte) string {
 func auditVerifyCommand() *cobra.Command {
 	var head string
 	cmd := &cobra.Command{
-		Use: "verify FILE|-", Short: "Check that an exported audit is complete and unaltered", Args: cobra.ExactArgs(1),
+		Use: "verify FILE|-", Short: "Check that an exported audit log is complete and unaltered", Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			s := &session{in: cmd.InOrStdin()}
 			text, err := s.readText(args[0], auditMax)

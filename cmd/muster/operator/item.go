@@ -360,7 +360,7 @@ func (a *connection) rejectUseCommand() *cobra.Command {
 	f.StringVar(&from, "from", "", "first day or moment at which the reports came, UTC, such as 2026-12-21 or 2026-12-21T08:00:00Z")
 	f.StringVar(&to, "to", "", "last day, or the moment until which they came (default: now)")
 	f.StringVar(&in.Item, "item", "", "only of this item, by its name or LICENSE/ITEM")
-	f.StringVar(&in.Reason, "reason", "", "reason, for the audit")
+	f.StringVar(&in.Reason, "reason", "", "reason, for the audit log")
 	f.BoolVar(&in.DryRun, "dry-run", false, "show what would be rejected, and change nothing")
 	return cmd
 }

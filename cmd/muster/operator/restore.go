@@ -46,7 +46,7 @@ func restoreCommand() *cobra.Command {
 	o.flags(cmd)
 	cmd.Flags().StringVar(&data, "data", server.DataDefault, "data directory to create (MUSTER_DATA)")
 	cmd.Flags().StringVar(&identity, "identity", "", "file with the age identity that opens the backup (default: the command asks for a passphrase)")
-	cmd.Flags().StringVar(&reason, "reason", "", "why you restore it; the audit and the usage statements for the vendor show this")
+	cmd.Flags().StringVar(&reason, "reason", "", "why you restore it; the audit log and the usage statements for the vendor show this")
 	cmd.Flags().BoolVar(&replace, "replace", false, "replace an existing data directory; the old one is kept as DIR.before-restore, "+
 		"or on a mount point in DIR/before-restore")
 	return cmd
@@ -183,7 +183,7 @@ func recoverCommand() *cobra.Command {
 				return err
 			}
 			return cli.Print(cmd, cli.Fields{"data": path},
-				"the next start of %s begins at zero, under the same UUID; its identity and its audit keep that", path)
+				"the next start of %s begins at zero, under the same UUID; its identity and its audit log keep that", path)
 		},
 	}
 	cmd.Flags().StringVar(&data, "data", server.DataDefault, existingDataUsage)

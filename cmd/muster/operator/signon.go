@@ -18,7 +18,7 @@ func (a *connection) signOnCommands() *cobra.Command {
 		return s.signOn(http.MethodGet, nil)
 	})
 	remove := a.command("remove", "End the single sign-on; accounts with a password stay", cobra.NoArgs, func(s *session, _ []string) error {
-		const question = "End the single sign-on? People log in with accounts of this server again."
+		const question = "Turn off single sign-on? People log in with accounts of this server again."
 		if err := cli.Confirm(s.cmd, question); err != nil {
 			return err
 		}

@@ -160,9 +160,9 @@ func (s *session) noteMore(rows int) {
 	}
 }
 
-// recordsCommand prints the latest reports, authorizations or denials [STAT-4].
+// recordsCommand prints the latest reports, check-ins or refusals [STAT-4].
 func (a *connection) recordsCommand() *cobra.Command {
-	cmd := a.command("records PROJECT reports|authorizations|denials", "Show the latest reports, authorizations or denials of a day", cobra.ExactArgs(2), func(s *session, args []string) error {
+	cmd := a.command("records PROJECT reports|authorizations|denials", "Show the latest reports, check-ins or refusals of a day", cobra.ExactArgs(2), func(s *session, args []string) error {
 		if err := readDays(s.cmd, "day"); err != nil {
 			return err
 		}

@@ -81,7 +81,7 @@ func (c *serveConfig) flags(f *pflag.FlagSet) {
 	f.Uint32Var(&c.CountersMax, "counters-max", c.CountersMax,
 		"rows of statistics, about 120 bytes each; beyond them the oldest history is given up")
 	f.Uint32Var(&c.RecordsMax, "records-max", c.RecordsMax,
-		"pages of 4 KiB for single reports, authorizations and denials; beyond them the oldest are given up")
+		"pages of 4 KiB for single reports, check-ins and refusals; beyond them the oldest are given up")
 	f.BoolVar(&c.UpgradeBackup, "upgrade-backup", c.UpgradeBackup, "when a new version changes the format of the data directory, write a backup for the old version into it first")
 	f.StringVar(&c.BackupDir, "backup-dir", "",
 		"folder for the backups that the server writes itself (default: backups in the data directory)")
@@ -100,7 +100,7 @@ func (c *serveConfig) flags(f *pflag.FlagSet) {
 	f.StringSliceVar(&c.ProxiedFrom, "proxied-from", nil, "networks of proxies in front of the device port that send a PROXY protocol v2 header, such as 10.0.0.5/32")
 	f.StringSliceVar(&c.HTTPProxiedFrom, "http-proxied-from", nil, "networks of proxies in front of the --http address whose X-Forwarded-For is trusted (default: those of --proxied-from)")
 	f.DurationVar(&c.AlertInterval, "alert-interval", c.AlertInterval, "how often usage alerts are evaluated")
-	f.BoolVar(&c.AlertLinkLocal, "alert-link-local", false, "allow mails, webhooks and requests to vendors to link-local and cloud metadata addresses")
+	f.BoolVar(&c.AlertLinkLocal, "alert-link-local", false, "allow emails, webhooks and requests to vendors to link-local and cloud metadata addresses")
 	f.BoolVar(&c.ContactVendors, "contact-vendors", true, "allow activation by code, and the daily contact with the vendors of licenses that were activated so")
 	f.StringVar(&c.Metrics, "metrics-listen", "", "separate address for health and metrics, such as :9464 (default: only on the admin address)")
 	f.BoolVar(&c.MetricsToken, "metrics-token", false, "require a token (scope metrics) for /metrics from this machine too")

@@ -23,7 +23,7 @@ var openManual = sync.OnceValues(func() (*manual.Manual, error) { return manual.
 func helpCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "help [COMMAND | TOPIC]",
-		Short: "Show help for a command, an error, an alarm or any other topic of the manual",
+		Short: "Show help for a command, an error, an alert or any other topic of the manual",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			handbook, err := openManual()
 			if err != nil {
@@ -56,7 +56,7 @@ func (h help) command(c *cobra.Command, name string) error {
 	}
 	out := terminal.Wrapping(h.out)
 	if c == h.root {
-		fmt.Fprint(out, "\nTopics for \"muster help TOPIC\"; errors, settings and alarms are topics too:\n\n")
+		fmt.Fprint(out, "\nTopics for \"muster help TOPIC\"; errors, settings and alerts are topics too:\n\n")
 		h.manual.Topics(out)
 	} else if page := cmp.Or(h.manual.Page("guides/"+name), h.manual.Page(name)); page != nil {
 		fmt.Fprintf(out, "\nThe manual has the page %q: muster help %s\n", page.Title, page.Path)

@@ -94,7 +94,7 @@ const (
 	CodeMissingRemedy = "enter the code from your purchase"
 	// CodeMistyped is for a text without an intact code. Its remedy has the portal's address.
 	CodeMistyped       = "the activation code has a typing fault"
-	CodeMistypedRemedy = "copy it again from your mail, or ask for it at %s"
+	CodeMistypedRemedy = "copy it again from your email, or ask for it at %s"
 	// CodeNeedsPortal is for an application that gets a code and has no portal.
 	CodeNeedsPortal = "this is an activation code, and the application names no portal to ask for its license key"
 	// PortalAway has the portal's address.

@@ -355,7 +355,7 @@ func TestDailyContact(t *testing.T) {
 	audited := strings.Count(c.ok(words("audit export")).stdout, `"statement.send"`)
 	sent := v.count("POST statements") // the first one twice
 	if sent != 3 || audited != 2 || len(stated.Statements) != 1 || stated.Statements[0].Statement.Wrong() {
-		t.Errorf("%d statements were sent, %d are in the audit; the vendor has %+v", sent, audited, stated)
+		t.Errorf("%d statements were sent, %d are in the audit log; the vendor has %+v", sent, audited, stated)
 	}
 
 	// Consent that is withdrawn during a contact holds at once.

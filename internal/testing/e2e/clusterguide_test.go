@@ -273,7 +273,7 @@ func TestClusterGuide(t *testing.T) {
 	s.do(err)
 	for _, r := range guideRows(t) {
 		if r.alarm != "" && !strings.Contains(string(rules), "alert: "+r.alarm+"\n") {
-			t.Errorf("%s: there is no alarm %s", r.happened, r.alarm)
+			t.Errorf("%s: there is no alert %s", r.happened, r.alarm)
 		}
 		step := s.steps(r)[r.happened]
 		if step == nil {

@@ -66,6 +66,6 @@ func TestRestoredNodeInStatements(t *testing.T) {
 		t.Errorf("the statement says %q", said)
 	}
 	if audit := mustMuster(t, "audit", "list", "--data", data); strings.Count(audit, "server.restore") != 2 {
-		t.Errorf("the audit has %s", audit)
+		t.Errorf("the audit log has %s", audit)
 	}
 }

@@ -346,7 +346,7 @@ const amber, red = "rgb(217, 119, 6)", "rgb(214, 57, 57)"
 func (l *modelLife) mail(line, color string) {
 	l.t.Helper()
 	l.call(http.MethodPost, "alerts/check", nil, nil)
-	proof.Until(l.t, l.state+": a mail that says "+line, func() bool { return strings.Contains(l.mails.lastHTML(), line) })
+	proof.Until(l.t, l.state+": an email that says "+line, func() bool { return strings.Contains(l.mails.lastHTML(), line) })
 	l.b.Open(l.mailPage)
 	l.b.Holds(fmt.Sprintf(`[...document.querySelectorAll("li")].some((row) =>
 		row.textContent.startsWith(%q) && getComputedStyle(row).borderLeftColor === %q)`, line, color))

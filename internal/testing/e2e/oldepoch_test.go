@@ -101,7 +101,7 @@ func TestReportEndsOldEpoch(t *testing.T) {
 			t.Errorf("/readyz says %q", text)
 		}
 		if text := body(t, node, "/metrics"); !strings.Contains(text, "\nmuster_cluster_over 1\n") { // MusterClusterOver
-			t.Error("no alarm fires")
+			t.Error("no alert fires")
 		}
 		s.untilPortalSays("old epoch", node, []string{oldEpoch})
 		if uses := scanned(ctx, t, node); uses != 1 {

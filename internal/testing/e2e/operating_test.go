@@ -97,9 +97,9 @@ func TestOperatingTables(t *testing.T) {
 	for _, m := range regexp.MustCompile(`(?m)^\s*- alert: (\S+)$`).FindAllStringSubmatch(string(rules), -1) {
 		alarms = append(alarms, "`"+m[1]+"`")
 	}
-	holdTable(t, "alarms", operatingTable(t, "Alarms"), alarms)
+	holdTable(t, "alarms", operatingTable(t, "Alerts"), alarms)
 	if len(codes) < 20 || len(exits) < 5 || len(alarms) < 10 {
-		t.Errorf("%d codes, %d exit codes, %d alarms were found", len(codes), len(exits), len(alarms))
+		t.Errorf("%d codes, %d exit codes, %d alerts were found", len(codes), len(exits), len(alarms))
 	}
 }
 

@@ -37,7 +37,7 @@ func TestAPIAccounts(t *testing.T) { // [OPS-2] [OPS-3]
 	list := c.ok(words("audit list")).stdout
 	for _, want := range []string{"account.set", "account.remove", `{"role":"viewer"} -> {"role":"admin"}`} {
 		if !strings.Contains(list, want) {
-			t.Errorf("the audit has no %s:\n%s", want, list)
+			t.Errorf("the audit log has no %s:\n%s", want, list)
 		}
 	}
 	if out := c.ok(words("audit list --limit 1 --before 3")).stdout; !strings.Contains(out, "older ones: --before 2") {

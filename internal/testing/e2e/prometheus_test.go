@@ -290,7 +290,7 @@ func (p *prometheusServer) checkRules() {
 			}
 		}
 		if !strings.Contains(string(operating), "`"+r.Name+"`") {
-			p.t.Errorf("docs/OPERATING.md says nothing about the alarm %s", r.Name)
+			p.t.Errorf("docs/OPERATING.md says nothing about the alert %s", r.Name)
 		}
 	}
 }

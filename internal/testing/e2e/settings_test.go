@@ -166,7 +166,7 @@ func TestOwnCertificate(t *testing.T) {
 	c.start()
 	serves(cert)
 	if audit := c.ok(words("audit list --json"), "server.certificate"); strings.Contains(audit.stdout, "PRIVATE") {
-		t.Error("the audit has the private key")
+		t.Error("the audit log has the private key")
 	}
 	c.ok(words("portal open renamed.example --listen "+address), "the portal's name is renamed.example")
 	c.ok(words("portal certificate remove"))

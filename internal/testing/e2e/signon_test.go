@@ -237,7 +237,7 @@ func TestSignOnByProvider(t *testing.T) {
 			},
 		},
 		{
-			name: "Google, single people", options: "--name-claim email --groups-claim email --viewers test-user2@zitadel.ch", why: "has not verified the mail address",
+			name: "Google, single people", options: "--name-claim email --groups-claim email --viewers test-user2@zitadel.ch", why: "has not verified the email address",
 			set: func(d *directory, mended bool) { d.typed = !mended },
 		},
 	} {

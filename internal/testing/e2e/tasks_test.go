@@ -161,7 +161,7 @@ func TestTasks(t *testing.T) {
 		click(`form[action="alerts/thresholds"] button`)
 		b.Sees("The thresholds are set.")
 	})
-	task("a mail before a license ends", 4, func(click func(string)) {
+	task("an email before a license ends", 4, func(click func(string)) {
 		setting(click, "alerts")
 		click("#set-mail")
 		b.Holds(`[...document.querySelectorAll("[action='alerts/mail'] :is(input, select, textarea)")].filter((e) => e.checkVisibility()).length === 5`)

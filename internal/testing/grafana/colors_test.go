@@ -40,7 +40,7 @@ func TestColorsOfAlarms(t *testing.T) {
 		for _, name := range alarmName.FindAllString(orZero(p.Description), -1) {
 			a := readAlarm(t, name)
 			if !slices.ContainsFunc(steps(t, p), a.shownBy) {
-				t.Errorf("no threshold fits the alarm %s, %+v", name, a)
+				t.Errorf("no threshold fits the alert %s, %+v", name, a)
 			}
 		}
 	})
@@ -73,7 +73,7 @@ func readAlarm(t *testing.T, name string) alarm {
 	_, rule, _ := strings.Cut(string(rules), "alert: "+name+"\n")
 	found := alarmRule.FindStringSubmatch(rule)
 	if found == nil {
-		t.Fatalf("rules.yml has no alarm %s", name)
+		t.Fatalf("rules.yml has no alert %s", name)
 	}
 	threshold, _ := strconv.ParseFloat(found[1], 64)
 	return alarm{severityColors[found[2]], threshold}

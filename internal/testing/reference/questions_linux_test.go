@@ -36,18 +36,18 @@ var questions = []question{
 	{"", "muster cluster recover", "--data lost", "lost alone"},
 	{"Close the portal to other computers?", "muster portal close", "", "lose the connection"},
 	{"Go back to the server’s certificate?", "muster portal certificate remove", "", "its key"},
-	{"Send no mails any more?", "muster alerts mail remove", "", "by mail"},
-	{"Send no webhooks any more?", "muster alerts webhook remove", "", "by webhook"},
+	{"Stop sending emails?", "muster alerts mail remove", "", "by email"},
+	{"Stop sending webhooks?", "muster alerts webhook remove", "", "by webhook"},
 	{"Accept … disputed uses?", "muster item accept-disputed", "Scans/item-1", "0 disputed uses of Scans/item-1"},
 	{"Reject … disputed uses?", "muster item reject-disputed", "Scans/item-1", "never draw quota"},
 	{"Free …?", "muster item free-seats", "Desk/item-1 --unused-days 30", "allows 1 in 30 days"},
 	{"Remove the account …?", "muster account remove", "anna", "anna"},
-	{"End the single sign-on?", "muster sign-on remove", "", "accounts of this server"},
+	{"Turn off single sign-on?", "muster sign-on remove", "", "accounts of this server"},
 	{"Revoke the token …?", "muster token revoke", "1", `"automation"`},
 	{"Import this file?", "muster import", "less.lic", "can't be undone"},
 	{"", "muster activation import", "11", "can't be undone"},
 	{"", "muster activate", "$(cat link-11)", "Buyer 11 Ltd"},
-	{"End the contact with …?", "muster activation stop", "11", "license 11"},
+	{"Stop contacting …?", "muster activation stop", "11", "license 11"},
 	{"", "muster device-license issue", "ZTN87-1R20F-8XAJ7-HN2E7-P241S-9BHK1-0S44Y-4ZP2W-KJDY8 --item Desk/item-1", "Desk/item-1"},
 	{"", "muster device try", "Desk", "for 365 days"},
 	{"", "muster use", "--key Team.key", "for 30 days"},
@@ -55,18 +55,18 @@ var questions = []question{
 	{"Stop trusting this key of …?", "muster vendor-key remove", "$(muster vendor-key list | awk '/Acme/ {print $1}')", "of Acme"},
 
 	{"", "muster-vendor renew", `--until 2099-01-01 --months 120 --organization "$UNSET"`, "2 licenses of 2 customers"},
-	{"", "muster-vendor entitlement change", "12 --months 12 --order R-1", `"A-12" → "R-1"`},
-	{"Replace the host’s license file?", "muster-vendor entitlement change", "12 --overwrite-host --term Quota=6", "is undone"},
-	{"", "muster-vendor entitlement import", "orders.csv", "Delta Ltd"},
+	{"", "muster-vendor license change", "12 --months 12 --order R-1", `"A-12" → "R-1"`},
+	{"Replace the host’s license file?", "muster-vendor license change", "12 --overwrite-host --term Quota=6", "is undone"},
+	{"", "muster-vendor license import", "orders.csv", "Delta Ltd"},
 	{"", "muster-vendor customer import", "customers.csv", "Echo Ltd"},
-	{"Replace the activation code?", "muster-vendor entitlement new-code", "12", "Buyer 12 Ltd"},
-	{"Issue this device license?", "muster-vendor entitlement license-device", "12 --code X", "Buyer 12 Ltd"},
-	{"Free …?", "muster-vendor entitlement free-seat", "12 --item app --device D", "Buyer 12 Ltd"},
-	{"…", "muster-vendor entitlement state", "11 --to revoked", "Buyer 11 Ltd to revoked? Devices are refused"},
+	{"Replace the activation code?", "muster-vendor license new-code", "12", "Buyer 12 Ltd"},
+	{"Issue this device license?", "muster-vendor license license-device", "12 --code X", "Buyer 12 Ltd"},
+	{"Free …?", "muster-vendor license free-seat", "12 --item app --device D", "Buyer 12 Ltd"},
+	{"…", "muster-vendor license state", "11 --to revoked", "Buyer 11 Ltd to revoked? Devices are refused"},
 	{"Erase … for good?", "muster-vendor customer erase", "12", "Buyer 12 Ltd"},
 	{"Remove this customer?", "muster-vendor customer remove", "11", "Buyer 11 Ltd"},
 	{"Dismiss …?", "muster-vendor undelivered dismiss", "1", "buyer gets nothing"},
-	{"Remove the article …?", "muster-vendor template remove", "pro", "pro"},
+	{"Remove the template …?", "muster-vendor template remove", "pro", "pro"},
 	{"Remove the product …?", "muster-vendor product remove", "App", "App"},
 	{"Remove the webhook …?", "muster-vendor webhook remove", "shop", "shop"},
 	{"Remove the host …?", "muster-vendor host remove", "one", "one"},
@@ -76,16 +76,16 @@ var questions = []question{
 
 // harmless are the portals' confirmations whose commands don't ask, with the reason.
 var harmless = map[string]string{
-	"Disable …?":                  "--enable takes it back",
-	"Remove … from this project?": "audit undo takes it back",
-	"Block this device?":          "unblock takes it back",
-	"Block the chosen devices?":   "unblock takes it back",
-	"Clear the clone?":            "a real clone is found again",
-	"Clear all these clones?":     "a real clone is found again",
-	"Make a new ticket key?":      "no device loses anything",
-	"Undo this change?":           "the change can be made again",
-	"Remove this passkey?":        "there is no such command",
-	"Log in without the app?":     "there is no such command",
+	"Disable …?":                    "--enable takes it back",
+	"Remove … from this project?":   "audit undo takes it back",
+	"Block this device?":            "unblock takes it back",
+	"Block the selected devices?":   "unblock takes it back",
+	"Clear the clone?":              "a real clone is found again",
+	"Clear all these clones?":       "a real clone is found again",
+	"Make a new ticket key?":        "no device loses anything",
+	"Undo this change?":             "the change can be made again",
+	"Remove this passkey?":          "there is no such command",
+	"Remove the authenticator app?": "there is no such command",
 }
 
 var (
@@ -169,8 +169,8 @@ func TestConsentGoesOn(t *testing.T) { // [ACT-6]
 		"CI":             func() string { return d.typed("CI=true "+renew, "n") },
 		"a script":       func() string { return d.scripted(renew) },
 	} {
-		before := d.must("muster-vendor entitlement show 12")
-		if screen := run(); d.must("muster-vendor entitlement show 12") == before {
+		before := d.must("muster-vendor license show 12")
+		if screen := run(); d.must("muster-vendor license show 12") == before {
 			t.Errorf("with %s, nothing was renewed:\n%s", name, screen)
 		}
 	}

@@ -16,13 +16,13 @@ func tablesPage(t *testing.T, s *servers) *page {
 		"Case, accents and punctuation don't matter.")
 	p.block("## Columns of imported customers\n\nFor `muster-vendor customer import`.")
 	p.imported(t, tables.CustomerFields)
-	p.block("## Columns of imported orders\n\nFor `muster-vendor entitlement import`. " +
-		"A row needs a customer and an article.")
+	p.block("## Columns of imported orders\n\nFor `muster-vendor license import`. " +
+		"A row needs a customer and a template.")
 	p.imported(t, tables.OrderFields)
 	p.block("## Columns of exported tables\n\n" +
 		"These routes answer with a table for `format=csv` or `format=spreadsheet`. " +
 		"The fields of their JSON answers explain the values.\n" +
-		"Exported customers and entitlements can be imported again. " +
+		"Exported customers and licenses can be imported again. " +
 		"Statistics have a column for the time, and one for each line of the chart.")
 	s.admin.call(t, "POST", "/api/v1/projects", `{"name": "Lab", "organizationId": "1", "unlicensed": true}`)
 	p.table(slices.Concat(
@@ -33,20 +33,20 @@ func tablesPage(t *testing.T, s *servers) *page {
 }
 
 var columnMeanings = map[string]string{
-	"organization":  "the customer number; without one, the mail address and the name find the customer",
+	"organization":  "the customer number; without one, the email address and the name find the customer",
 	"name":          "the company or person",
 	"customer":      "the name of the company or person",
-	"contacts":      "mail addresses, separated by semicolons, commas or line ends",
+	"contacts":      "email addresses, separated by semicolons, commas or line ends",
 	"note":          "a remark for your staff",
-	"template":      "the name of the article",
-	"quota":         "replaces the article's quota",
+	"template":      "the name of the template",
+	"quota":         "replaces the template's quota",
 	"first day":     "the first valid day; default: today, or the order date",
-	"last day":      "the last valid day; default: by the article's duration",
+	"last day":      "the last valid day; default: by the template's duration",
 	"order":         "the number of the order in your shop",
 	"license":       "the id of the license; default: a new one",
-	"for":           "`devices` or `hosted`; default: as the article says",
-	"article count": "multiplies each quota of the article",
-	"quantity":      "is read as the quota; refused if an article count would sell something else",
+	"for":           "`devices` or `hosted`; default: as the template says",
+	"article count": "multiplies each quota of the template",
+	"quantity":      "is read as the quota; refused if a number of copies would sell something else",
 	"order date":    "the first day, if it is in the past and the row has no first or last day",
 	"status":        "such as `paid`, `unpaid` or `refunded`; only paid rows are sold",
 	"refunded":      "`yes` or `no`; refunded rows are not sold",

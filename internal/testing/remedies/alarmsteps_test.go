@@ -49,7 +49,7 @@ func alarmRules(t *testing.T) map[string]string {
 func alarm(name string) step {
 	return func(s *scene) error {
 		if _, err := exec.LookPath("promtool"); err != nil {
-			s.t.Skip("alarms need promtool (Debian: apt-get install prometheus)")
+			s.t.Skip("alerts need promtool (Debian: apt-get install prometheus)")
 		}
 		expression := alarmRules(s.t)[name]
 		test := fmt.Sprintf("tests:\n- interval: 1m\n  promql_expr_test: [{expr: %q, eval_time: 0s}]\n  input_series:\n%s",

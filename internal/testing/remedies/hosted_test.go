@@ -25,11 +25,11 @@ var hostedRows = []row{{
 	given: all(start, theOther(buyerFrees), another(start), refused(checkIn)), try: reason,
 	advice: remedies{"free a device at http": all(buyerFrees, checkIn)},
 }, {
-	name: "replaced code", hosted: true, given: all(start, staff("entitlement new-code LICENSE"), delivered),
+	name: "replaced code", hosted: true, given: all(start, staff("license new-code LICENSE"), delivered),
 	advice: remedies{"a newer one, which the buyer gets from the vendor": all(currentCode, start)},
 }, {
-	name: "staff see a surplus", hosted: true, terms: "Quota=2", try: staffNoted("entitlement use LICENSE"),
-	given: all(start, wait(day), another(start), staff("entitlement change LICENSE --term Quota=1"), delivered,
+	name: "staff see a surplus", hosted: true, terms: "Quota=2", try: staffNoted("license use LICENSE"),
+	given: all(start, wait(day), another(start), staff("license change LICENSE --term Quota=1"), delivered,
 		refused(checkIn)),
 	advice: remedies{"free another seat": staffFree},
 }, {

@@ -85,7 +85,7 @@ func (s *scene) runVendor(line string, out io.Writer) error {
 	return root.ExecuteContext(s.t.Context())
 }
 
-var staffFree = staff("entitlement free-seat LICENSE --item app --device OTHER")
+var staffFree = staff("license free-seat LICENSE --item app --device OTHER")
 
 func lockKey(s *scene) error {
 	return s.vendor.RestartPortal(func(c *activation.Config) { c.SigningKey, c.Passphrase = nil, nil })

@@ -21,7 +21,7 @@ var importRows = []row{{
 		"leave the column unused": staff("entitlement import ORDERS --columns order,contacts,template,quota,"),
 	}, then: importedWorks,
 }, {
-	name: "import without an article", hosted: true, given: orders("Article", "Plan"), try: importOrders,
+	name: "import without a template", hosted: true, given: orders("Template", "Plan"), try: importOrders,
 	advice: remedies{
 		`call it "template"`: editOrders("Plan", "template"),
 		"choose that column": staff("entitlement import ORDERS --columns order,contacts,template,quota,status"),
@@ -39,12 +39,12 @@ var importRows = []row{{
 	name: "import of an active license's refund", hosted: true, try: importOrders,
 	given: all(orders(), importOrders, importedWorks, orders("paid", "refunded")),
 	advice: remedies{
-		"revoke that license": staff("entitlement state LICENSE --to revoked"),
+		"revoke that license": staff("license state LICENSE --to revoked"),
 		"remove the row":      editOrders("A,li@example.org,perpetual,1,refunded\n", ""),
 	}, then: importOrders,
 }}
 
-var importOrders = staff("entitlement import ORDERS")
+var importOrders = staff("license import ORDERS")
 
 // orders writes paidOrder, with pairs of old and new texts.
 func orders(pairs ...string) step {

@@ -25,7 +25,7 @@ import (
 	"muster/server"
 )
 
-// Lasting problems of a license server [ACT-3]. Most rows restart it, which must not hide them.
+// Health problems of a license server [ACT-3]. Most rows restart it, which must not hide them.
 
 var problemRows = []row{{
 	name: "one changed value", problem: problems.HardwareChanged, alarm: "MusterProblem", says: "CPU changed",

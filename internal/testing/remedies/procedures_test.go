@@ -106,7 +106,7 @@ func TestUpgradeAndBack(t *testing.T) {
 		replacePrograms(old), refused(restartVendor), replacePrograms(today),
 		asPrinted("ACTIVATION", "### Restore the", "/backups/activation.db", "/var/lib/muster-vendor/format-5.backup",
 			"systemctl start muster-vendor", ""), replacePrograms(old), restartVendor,
-		sudo("muster-vendor entitlement show 1001"), replacePrograms(today), restartVendor, sellsOn))
+		sudo("muster-vendor license show 1001"), replacePrograms(today), restartVendor, sellsOn))
 }
 
 var clusterBackup = all(initCluster, sudo("rm "+tuesday+"; muster backup "+tuesday))
@@ -134,6 +134,6 @@ var (
 	vendorRestore = asPrinted("ACTIVATION", "### Restore the activation server")
 	sellsOn       = all(activates, vendorBackup)
 	// activates activates that license by its link, and uses it.
-	activates = all(install(today), keep("LINK", `http\S+$`, "muster-vendor entitlement code 1001"),
+	activates = all(install(today), keep("LINK", `http\S+$`, "muster-vendor license code 1001"),
 		sudo("muster activate --yes 'LINK'"), handOutKey, countsOn(0))
 )

@@ -30,7 +30,7 @@ var saleRows = []row{{
 	advice: remedies{"a last day in the future": change("--last-day DAY+30")}, then: start,
 }, {
 	name: "renewal without an end", hosted: true, try: change("--months 12"),
-	advice: remedies{"change its quota": change("--term Quota=2"), "its article": change("--template floating --articles 2")},
+	advice: remedies{"change its quota": change("--term Quota=2"), "its template": change("--template floating --articles 2")},
 	then:   all(start, another(start)),
 }, {
 	name: "renewal of a used-up pack", hosted: true, given: all(sellsPack, start, report(9)), try: change("--months 12"),
@@ -38,7 +38,7 @@ var saleRows = []row{{
 	then:   start,
 }, {
 	name: "trial for longer", hosted: true, given: sells("--template trial"), try: change("--months 12"),
-	advice: remedies{"change its article": change("--template subscription --articles 1")}, then: start,
+	advice: remedies{"change its template": change("--template subscription --articles 1")}, then: start,
 }, {
 	name: "order with other terms", hosted: true, given: sellsYear("--order 1"), try: sellsYear("--order 1 --articles 2"),
 	advice: remedies{
@@ -75,16 +75,16 @@ var (
 )
 
 func sellsYear(flags string) step { return sells("--template subscription --articles 1 " + flags) }
-func change(flags string) step    { return all(staff("entitlement change LICENSE "+flags), delivered) }
+func change(flags string) step    { return all(staff("license change LICENSE "+flags), delivered) }
 func becomes(state string) step {
-	return all(staff("entitlement state LICENSE --to "+state), delivered)
+	return all(staff("license state LICENSE --to "+state), delivered)
 }
 
 // sells makes a sale by command. The scene goes on with its license.
 func sells(flags string) step {
 	return func(s *scene) error {
 		var out strings.Builder
-		if err := s.runVendor("entitlement create --json --contact buyer@example.org "+flags, &out); err != nil {
+		if err := s.runVendor("license create --json --contact buyer@example.org "+flags, &out); err != nil {
 			return err
 		}
 		var sold api.Entitlement

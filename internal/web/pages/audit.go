@@ -85,7 +85,7 @@ func (x *Request) ShowAudit(api *API, deeds map[string]string, link func(*chain.
 		list.Next = rest[0].Number + 1
 	}
 	data.leadOn(&list)
-	return x.Show("audit", "Audit", &data)
+	return x.Show("audit", "Audit log", &data)
 }
 
 // leadOn sets the addresses of the pages before and after a list.

@@ -158,7 +158,7 @@ type Visitor struct {
 type Notice struct {
 	Text     string   `json:"text"`
 	Warnings []string `json:"warnings,omitempty"`
-	Undo     string   `json:"undo,omitempty"` // number of the change's entry in the audit, if it can be undone
+	Undo     string   `json:"undo,omitempty"` // number of the change's entry in the audit log, if it can be undone
 }
 
 // Form is a form of the page: empty, or as it was refused.

@@ -93,7 +93,7 @@ export const CODE_MISSING_REMEDY = "enter the code from your purchase";
 /** This is for a text without an intact code. Its remedy has the portal's address. */
 export const CODE_MISTYPED = "the activation code has a typing fault";
 export const CODE_MISTYPED_REMEDY = (a: string | number): string =>
-  `copy it again from your mail, or ask for it at ${a}`;
+  `copy it again from your email, or ask for it at ${a}`;
 /** This is for an application that gets a code and has no portal. */
 export const CODE_NEEDS_PORTAL = "this is an activation code, and the application names no portal to ask for its license key";
 /** This has the portal's address. */

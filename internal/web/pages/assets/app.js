@@ -318,7 +318,7 @@
     const chart = JSON.parse(element.dataset.chart);
     chart.notKnown?.forEach((at) => chart.series.forEach((line) => { line.values[at] = null; }));
     const lines = chart.kind === "bars" ? stacked(chart.series).toReversed() : chart.series.map((l) => l.values);
-    const height = element.classList.contains("chart-small") ? 150 : 260;
+    const height = element.classList.contains("chart-small") ? 250 : 360;
     drawn.get(element)?.destroy();
     drawn.set(element, new uPlot(optionsOf(chart, element.clientWidth, height), [chart.times, ...lines], element));
   };

@@ -271,7 +271,7 @@ def test_sandbox_buyers_are_marked(shop):
     shop.stripe.invoice(plan, day(30))
     shop.deliver()
     assert plan["id"] in shop.run("muster-vendor entitlement list --search sandbox")
-    assert "article basic: price_" in shop.run("muster-stripe check")
+    assert "template basic: price_" in shop.run("muster-stripe check")
 
 
 def test_lost_events_are_found_at_the_start(shop):

@@ -128,7 +128,7 @@ public final class Sentences {
   public static final String CODE_MISTYPED =
       "the activation code has a typing fault";
   public static final String CODE_MISTYPED_REMEDY =
-      "copy it again from your mail, or ask for it at %s";
+      "copy it again from your email, or ask for it at %s";
   /** This is for an application that gets a code and has no portal. */
   public static final String CODE_NEEDS_PORTAL =
       "this is an activation code, and the application names no portal to ask for its license key";
