@@ -12,7 +12,7 @@
 //	return app.Add("QR", 1)
 //
 // Its names are aliases for the common part of [muster/client/spool], which documents the methods of [App] and has the
-// rarer calls. Both packages can be used together. docs/sdk/go.md has more examples.
+// rarer calls. Both packages can be used together. docs/develop/go.md has more examples.
 package muster
 
 import (

@@ -17,7 +17,7 @@ import (
 	"muster/internal/words"
 )
 
-// What an operator sets and sees of usage alerts (docs/ALERTS.md). When they
+// What an operator sets and sees of usage alerts (docs/operate/alerts.md). When they
 // are evaluated and sent is in alert_check.go and alert_delivery.go.
 
 // alertAPI is usage alerts.

@@ -22,7 +22,7 @@ var fieldDescriptions []byte
 // about is what the OpenAPI document is made from.
 func (a *Admin) about() rest.About[access.Scope] {
 	return rest.About[access.Scope]{
-		Title: "muster admin API", Version: a.Version, Description: "See docs/API.md.",
+		Title: "muster admin API", Version: a.Version, Description: "See docs/operate/api.md.",
 		SessionCookie: access.SessionCookie, Schemas: newSchemas, Routes: a.routes,
 		Access: func(scope access.Scope) string { return "Scope " + string(scope) + "." },
 		Fields: rest.StoredDescriptions(fieldDescriptions), PathParameters: pathParameters,

@@ -15,20 +15,20 @@ import (
 	"muster/internal/testing/reference"
 )
 
-// Every route that docs/API.md names exists. openapi.json has all of them, see TestOpenAPI.
+// Every route that docs/operate/api.md names exists. openapi.json has all of them, see TestOpenAPI.
 func TestDocumentedRoutesExist(t *testing.T) {
-	page, err := os.ReadFile("../docs/API.md")
+	page, err := os.ReadFile("../docs/operate/api.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	routes, named := newBed(t).admin.routes(), regexp.MustCompile("`([A-Z]+ /[^`]*)`").FindAllSubmatch(page, -1)
 	for _, name := range named {
 		if !slices.ContainsFunc(routes, func(rt route) bool { return rt.Method+" "+rt.Path == string(name[1]) }) {
-			t.Errorf("docs/API.md has %s, which is no route", name[1])
+			t.Errorf("docs/operate/api.md has %s, which is no route", name[1])
 		}
 	}
 	if len(named) < 5 {
-		t.Errorf("docs/API.md names %d routes", len(named))
+		t.Errorf("docs/operate/api.md names %d routes", len(named))
 	}
 }
 
@@ -71,7 +71,7 @@ func (b *bed) asDescribed(r *http.Request, answer *http.Response) {
 func TestReference(t *testing.T) {
 	reference.CheckAPIs(t, reference.API[access.Scope]{
 		Page: "admin-api", Title: "Routes of the license server", About: newBed(t).admin.about(),
-		Introduction: "[The HTTP APIs](../API.md) explains tokens, errors and pages. In the examples, " +
+		Introduction: "[The HTTP APIs](../operate/api.md) explains tokens, errors and pages. In the examples, " +
 			"`MUSTER_URL` is the portal's address,\nsuch as `http://127.0.0.1:48080`. `MUSTER_TOKEN` comes from " +
 			"[muster token create](muster.md#muster-token-create).",
 	})

@@ -127,7 +127,7 @@ func (l *problemList) ofMachine() (list []problems.Lasting) {
 
 func diskLow(c Condition) problems.Lasting {
 	p := problems.Lasting{
-		Kind: problems.DiskLow, Text: "the disk is nearly full", Page: "help/OPERATING#when-the-disk-is-nearly-full",
+		Kind: problems.DiskLow, Text: "the disk is nearly full", Page: "help/operate/troubleshooting#when-the-disk-is-nearly-full",
 		Urgent: c.State != StateFollowing,
 		Advice: "this server serves no devices until more than disk-floor (1 GiB, or an eighth of a small disk, " +
 			"unless set) is free on the disk of the data directory",
@@ -139,7 +139,7 @@ func diskLow(c Condition) problems.Lasting {
 }
 
 var checkpointFails = problems.Lasting{
-	Kind: problems.Checkpoint, Urgent: true, Page: "help/OPERATING#mustercheckpointfails",
+	Kind: problems.Checkpoint, Urgent: true, Page: "help/reference/prometheus-alerts#mustercheckpointfails",
 	Text: "the last checkpoint could not be written",
 	Advice: "nothing is lost, the journal keeps everything and grows; " +
 		"check the disk of the data directory and the server's log",
@@ -152,7 +152,7 @@ func (c Clock) Problems() []problems.Lasting {
 	}
 	wall := c.Time.Add(time.Duration(c.OffsetSeconds) * time.Second)
 	return []problems.Lasting{{
-		Kind: problems.Clock, Urgent: true, Page: "help/OPERATING#jumps-of-more-than-an-hour",
+		Kind: problems.Clock, Urgent: true, Page: "help/operate/troubleshooting#jumps-of-more-than-an-hour",
 		Text:   "the machine's clock jumped to " + wall.Format(time.DateTime) + " and is not followed",
 		Advice: `set it right, or, if it is right now, run "muster clock accept"`,
 	}}
@@ -163,7 +163,7 @@ func (l *problemList) ofPresets() []problems.Lasting { return presetProblems(l.p
 func presetProblems(presets []PresetProblem) (list []problems.Lasting) {
 	for _, preset := range presets {
 		p := problems.NotInForce(preset.Source, preset.Text)
-		p.Urgent, p.Page = true, "help/OPERATING#licenses-from-the-settings"
+		p.Urgent, p.Page = true, "help/operate/settings#licenses-from-the-settings"
 		list = append(list, p)
 	}
 	return list

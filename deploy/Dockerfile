@@ -1,5 +1,5 @@
-# A static binary in an empty image, run by a user without rights. How to run it: docs/INSTALL.md, "In a container".
-# With "--target vendor", the image has the activation server instead: see docs/ACTIVATION.md.
+# A static binary in an empty image, run by a user without rights. How to run it: docs/install/containers.md.
+# With "--target vendor", the image has the activation server instead: see docs/sell/activation-server.md.
 # It builds with and without BuildKit. A release's archive has another first stage: see image.sh.
 FROM golang:1.26 AS build
 WORKDIR /src

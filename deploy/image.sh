@@ -9,7 +9,7 @@ GOOS='' GOARCH='' go run ./internal/build/roots >"$out/deploy/ca-certificates.cr
 printf '%s\n' '*' '!muster' '!muster-vendor' '!*.txt' '!deploy/ca-certificates.crt' '!deploy/empty' >"$out/.dockerignore"
 {
   cat <<'END'
-# The programs of this archive in an empty image. How to run it: docs/INSTALL.md, "In a container".
+# The programs of this archive in an empty image. How to run it: docs/install/containers.md.
 FROM scratch AS build
 COPY muster muster-vendor /src/bin/
 COPY LICENSE.txt third-party.txt /src/

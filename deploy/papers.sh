@@ -34,7 +34,7 @@ END
     s/\[build a package\]\([^)]*\) and //
     /^Save this as `main.go`/,/^## /{
       /^## /!d
-      i [The tutorial](docs/tutorials/developer.md#go) builds such a program with the Go SDK of a release.\n
+      i [The tutorial](docs/start/developer.md#go) builds such a program with the Go SDK of a release.\n
     }'
 } >"$out/README.md"
 deploy/links.sh "$out"

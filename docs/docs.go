@@ -13,5 +13,5 @@ var Changelog = muster.Changelog
 // Files are the pages for users in Markdown, and their pictures. The pages for contributors, in the folder internals,
 // are not among them.
 //
-//go:embed *.md guides/*.md reference/*.md sdk/*.md tutorials/*.md img/*.png
+//go:embed README.md start/*.md install/*.md operate/*.md develop/*.md sell/*.md reference/*.md img/*.png
 var Files embed.FS

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// ChargeWay is how an item's use is counted (docs/LICENSING.md). The numbers are frozen: certificates contain them.
+// ChargeWay is how an item's use is counted (docs/sell/license-models.md). The numbers are frozen: certificates contain them.
 type ChargeWay uint8
 
 // The charge ways. Frozen order.

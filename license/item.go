@@ -39,7 +39,7 @@ const (
 	slotSeconds   = 180
 )
 
-// Item is one license item: what may be used, how much of it, and how its use is counted (docs/LICENSING.md). NewItem
+// Item is one license item: what may be used, how much of it, and how its use is counted (docs/sell/license-models.md). NewItem
 // fills in the defaults; a literal has none.
 type Item struct {
 	ID          string // [A-Za-z0-9._-]{1,32}, unique in its file

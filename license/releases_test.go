@@ -29,7 +29,7 @@ func TestEveryFieldHasItsRelease(t *testing.T) {
 
 // The manual says which servers read a term.
 func TestReleasesInManual(t *testing.T) {
-	manual, err := os.ReadFile("../docs/LICENSING.md")
+	manual, err := os.ReadFile("../docs/reference/versions.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -42,7 +42,7 @@ func TestReleasesInManual(t *testing.T) {
 		}
 		row := "| `" + strings.Join(fields, "`, `") + "` | " + releases[r].version + " |\n"
 		if len(fields) > 0 && !strings.Contains(string(manual), row) {
-			t.Errorf("docs/LICENSING.md lacks the row %s", row)
+			t.Errorf("docs/reference/versions.md lacks the row %s", row)
 		}
 	}
 }

@@ -1,4 +1,4 @@
-// Package sdk_test holds the pages of docs/sdk against the examples, which the tests of each
+// Package sdk_test holds the pages of docs/develop against the examples, which the tests of each
 // SDK compile and run, and follows the tutorial for developers.
 package sdk_test
 
@@ -27,12 +27,12 @@ var sources = map[string][]string{
 var block = regexp.MustCompile("(?s)```(c|cpp|python|java|kotlin|csharp)\n(.*?)```")
 
 func TestDocumentedCode(t *testing.T) {
-	pages, err := filepath.Glob("../docs/sdk/*.md")
+	pages, err := filepath.Glob("../docs/develop/*.md")
 	if err != nil || len(pages) < 6 {
 		t.Fatalf("%d pages, %v", len(pages), err)
 	}
 	seen := map[string]int{}
-	for _, page := range append(pages, "../docs/guides/licensing-a-library.md") {
+	for _, page := range pages {
 		text, err := os.ReadFile(page)
 		if err != nil {
 			t.Fatal(err)

@@ -25,7 +25,7 @@ func TestInstallFromGit(t *testing.T) {
 	}
 
 	installer, printed := newUser(t), ""
-	for _, command := range commands(section(t, "INSTALL.md", "From the sources")) {
+	for _, command := range commands(section(t, "install/linux.md", "From the sources")) {
 		printed, _ = installer.types(command)
 	}
 	head, _ := installer.types("git -C muster rev-parse HEAD")
@@ -35,7 +35,7 @@ func TestInstallFromGit(t *testing.T) {
 	}
 
 	tutorial := readTutorial(t)
-	for name, page := range map[string]string{"Go": "sdk/go.md", "Python": "sdk/python.md"} {
+	for name, page := range map[string]string{"Go": "develop/go.md", "Python": "develop/python.md"} {
 		t.Run(name, func(t *testing.T) {
 			d := newUser(t)
 			if name == "Go" {

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-const tutorialPage = "../docs/tutorials/developer.md"
+const tutorialPage = "../docs/start/developer.md"
 
 // tutorial is the page "License your first application".
 type tutorial struct {

@@ -61,7 +61,7 @@ func (s *Server) movedProblem(moved []*catalog.License) []problems.Lasting {
 		undo = "Set rebind to the former UUID"
 	}
 	return []problems.Lasting{{
-		Kind: problems.ItemsSuspended, Subject: admin.SubjectMoved, Urgent: true, Page: "help/guides/new-machine",
+		Kind: problems.ItemsSuspended, Subject: admin.SubjectMoved, Urgent: true, Page: "help/operate/new-machine",
 		Text: "this server is on another machine and has a new UUID, so " + areSuspended(moved),
 		Advice: fmt.Sprintf("its %s changed. %s and restart the server, "+
 			"or ask your vendor for a revision for the UUID %s"+archiveAdvice,
@@ -101,7 +101,7 @@ func hardwareProblem(id *storage.Identity, serving []*catalog.License) []problem
 		return nil
 	}
 	return []problems.Lasting{{
-		Kind: problems.HardwareChanged, Page: "help/guides/new-machine#a-part-of-the-machine-changed",
+		Kind: problems.HardwareChanged, Page: "help/operate/new-machine#a-part-of-the-machine-changed",
 		Text: fmt.Sprintf("this machine's %s changed or can't be read, and one more change will suspend %s",
 			words.Joined(id.Changed, "and"), nameLicenses(serving)),
 		Advice: fmt.Sprintf("put the former value back and restart the server. Or move to the present hardware: "+
@@ -130,7 +130,7 @@ func (s *Server) memoryProblem() []problems.Lasting {
 		return nil
 	}
 	return []problems.Lasting{{
-		Kind: problems.Memory, Page: "help/guides/scale#memory",
+		Kind: problems.Memory, Page: "help/install/machine-size#memory",
 		Text: fmt.Sprintf("the server needs %d MiB of the %d MiB that its container or service may use, and is killed beyond that",
 			use.Needed()>>20, use.Limit>>20),
 		Advice: "raise that memory limit. To keep the tables from growing, lower devices-max, counters-max and records-max",

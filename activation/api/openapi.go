@@ -24,7 +24,7 @@ var fieldDescriptions []byte
 // aboutStaff is what the OpenAPI document of the staff's port is made from.
 func (s *Server) aboutStaff() rest.About[access.Role] {
 	return rest.About[access.Role]{
-		Title: "muster activation API", Version: s.Version, Description: "See docs/ACTIVATION.md.",
+		Title: "muster activation API", Version: s.Version, Description: "See docs/sell/activation-server.md.",
 		SessionCookie: access.SessionCookie, Access: whoMay, Schemas: newSchemas, Routes: s.staffRoutes,
 		Fields: rest.StoredDescriptions(fieldDescriptions), PathParameters: pathParameters,
 	}

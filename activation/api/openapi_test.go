@@ -7,7 +7,7 @@ import (
 	"muster/internal/testing/reference"
 )
 
-const staffIntroduction = "This API is for your shop and your staff. [The HTTP APIs](../API.md) explains tokens, " +
+const staffIntroduction = "This API is for your shop and your staff. [The HTTP APIs](../operate/api.md) explains tokens, " +
 	"errors and pages. In the examples,\n" +
 	"`MUSTER_VENDOR_URL` is the staff's address, such as `http://127.0.0.1:48090`. " +
 	"`MUSTER_VENDOR_TOKEN` comes from\n[muster-vendor token create](muster-vendor.md#muster-vendor-token-create), " +
@@ -20,13 +20,13 @@ To sell and renew with curl:
 3. [Renew it](#patch-apiv1entitlementslicense), or [revoke it](#post-apiv1entitlementslicensestate) after a refund.
 
 The example's license is for the customer's own server, which takes it with "muster activate LINK". If buyers paste the
-code into your program, [add a host](../guides/hosting.md#add-a-host), and set "hosted" in the template. A program gets a
+code into your program, [add a host](../sell/hosting.md#add-a-host), and set "hosted" in the template. A program gets a
 renewal with its next report or within a day, and at once when the code is pasted again.
 
 A shop with subscriptions can [state the facts of each sale](#post-apiv1sale-facts) instead of steps 2 and 3.`
 
 const customerIntroduction = "The activation server has this API on the customers' port. " +
-	"[The HTTP APIs](../API.md) explains errors and pages. In the examples,\n" +
+	"[The HTTP APIs](../operate/api.md) explains errors and pages. In the examples,\n" +
 	"`CUSTOMERS_URL` is that address, such as " +
 	"`http://127.0.0.1:48091`. `CODE` is an activation code, and `LICENSE` the id of its license."
 

@@ -34,7 +34,7 @@ import (
 // Server is the one that these commands talk to.
 var Server = remote.Program{Name: "muster-vendor", Env: "MUSTER_VENDOR", URLFile: activation.URLFile, TokenFile: activation.TokenFile, CertFile: activation.CertFile, CertPathFile: activation.CertPathFile, ServiceData: serviceData}
 
-// serviceData is the data directory of the service that docs/ACTIVATION.md sets up.
+// serviceData is the data directory of the service that docs/sell/activation-server.md sets up.
 const serviceData = "/var/lib/muster-vendor"
 
 // DataDefault is the data directory unless another one is named.

@@ -12,7 +12,7 @@ import (
 )
 
 // helpStart is the heading in the manual's index on which Help opens.
-const helpStart = "for-vendors"
+const helpStart = "sell"
 
 // foundMax is how much a search shows of a kind.
 const foundMax = 6

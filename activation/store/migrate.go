@@ -30,7 +30,7 @@ func migrate(db *sql.DB, dir string, vault Vault, log *slog.Logger) (*Upgrade, e
 		return nil, err
 	}
 	if u.From > u.To {
-		return nil, fmt.Errorf("the database was written by a newer version of muster-vendor (format %d, this one knows %d); use that version, or go back as docs/ACTIVATION.md says under Upgrade", u.From, u.To)
+		return nil, fmt.Errorf("the database was written by a newer version of muster-vendor (format %d, this one knows %d); use that version, or go back as docs/install/upgrade.md says", u.From, u.To)
 	}
 	if u.From == u.To {
 		return nil, nil

@@ -1,5 +1,5 @@
 // Package alerts decides which problems to report to an operator before users notice them, and
-// writes the messages (docs/ALERTS.md).
+// writes the messages (docs/operate/alerts.md).
 //
 // The caller
 //

@@ -8,7 +8,7 @@
 // scrape costs devices nothing.
 //
 // Labels are bounded by what the operator and the vendor made: projects, items, the
-// codes of the protocol, and thresholds. docs/METRICS.md names the main metrics.
+// codes of the protocol, and thresholds. docs/operate/monitoring.md names the main metrics.
 package metrics
 
 import (
@@ -28,7 +28,7 @@ import (
 
 // What is shown of the ledger. Labels are bounded by what the operator and the
 // vendor made: projects, items, the items of projects, the codes of the protocol,
-// and thresholds; docs/METRICS.md says how many series that is.
+// and thresholds; docs/operate/monitoring.md says how many series that is.
 var (
 	descDecisions = prometheus.NewDesc("muster_decisions_total",
 		"Check-ins and reports decided since the process started, by project (empty: none) and code (0: granted or accepted).",

@@ -119,9 +119,17 @@ func TestHelp(t *testing.T) {
 		t.Errorf("a picture: %d", g.status)
 	}
 	b.DiskFull, b.CheckpointFault, b.Ahead = true, true, 3*time.Hour
-	for _, section := range []string{"when-the-disk-is-nearly-full", "jumps-of-more-than-an-hour", "mustercheckpointfails"} {
-		v.page("/").has(`href="help/OPERATING#` + section + `"`)
-		v.page("/help/OPERATING").has(`id="` + section + `"`)
+	for section, page := range map[string]string{
+		"when-the-disk-is-nearly-full": "help/operate/troubleshooting",
+		"jumps-of-more-than-an-hour":   "help/operate/troubleshooting",
+		"mustercheckpointfails":        "help/reference/prometheus-alerts",
+	} {
+		v.page("/").has(`href="` + page + "#" + section + `"`)
+		v.page("/" + page).has(`id="` + section + `"`)
+	}
+	const merged = "help/operate/seats#the-quota-is-used-up"
+	if to := v.get("/help/guides/exhausted-quota").header.Get("Location"); !strings.HasSuffix(to, merged) {
+		t.Errorf("an earlier page leads to %q, want %s", to, merged)
 	}
 	for _, path := range []string{"/help/nowhere", "/help/img/nothing.png"} {
 		if g := v.get(path); g.status != http.StatusNotFound {

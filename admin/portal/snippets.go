@@ -26,7 +26,7 @@ type sample struct {
 	Module     string // empty for an item without modules
 }
 
-// tutorialSample gives the programs as docs/tutorials/developer.md prints them. The tests of the SDKs run those.
+// tutorialSample gives the programs as docs/start/developer.md prints them. The tests of the SDKs run those.
 var tutorialSample = sample{LicenseKey: "LICENSE_KEY", VendorKey: "VENDOR_KEY", Product: "Reader", Module: "QR"}
 
 // sampleOf has the values of the item that a project uses first. Without an item, those of the tutorial remain.

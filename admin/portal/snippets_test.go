@@ -16,7 +16,7 @@ import (
 
 // The portal shows the programs of the tutorial, which the tests of the SDKs run.
 func TestSnippetsAreThoseOfTheTutorial(t *testing.T) {
-	page, err := fs.ReadFile(docs.Files, "tutorials/developer.md")
+	page, err := fs.ReadFile(docs.Files, "start/developer.md")
 	if err != nil {
 		t.Fatal(err)
 	}

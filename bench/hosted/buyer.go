@@ -19,7 +19,7 @@ import (
 	"muster/protocol"
 )
 
-// The terms of each license, with the defaults that docs/LICENSING.md names.
+// The terms of each license, with the defaults that docs/sell/license-models.md names.
 const (
 	seats         = 2    // for three devices
 	scans         = 1000 // of a pack

@@ -25,7 +25,7 @@ import (
 	"muster/protocol"
 )
 
-// An application that decides each step. docs/sdk/go.md shows parts of it.
+// An application that decides each step. docs/develop/go.md shows parts of it.
 
 // started is an application that leaves everything to the SDK.
 func started(licenseKey, vendorKey string) error {
@@ -181,7 +181,7 @@ func keeping(path, licenseKey string, ring *license.KeyRing) (*client.Client, er
 
 func writeDurably(path string, b []byte) error { return files.Replace(files.OS{}, path, b) }
 
-// TestApplication runs what docs/sdk/go.md shows.
+// TestApplication runs what docs/develop/go.md shows.
 func TestApplication(t *testing.T) {
 	s := startServer()
 	defer s.Close()
@@ -219,11 +219,11 @@ func TestApplication(t *testing.T) {
 	}
 }
 
-// TestDocumentedCode: every block of Go in docs/sdk/go.md is in this file, which
+// TestDocumentedCode: every block of Go in docs/develop/go.md is in this file, which
 // is compiled and run.
 func TestDocumentedCode(t *testing.T) {
 	code := flat(string(must(os.ReadFile("sdk_test.go"))))
-	doc := string(must(os.ReadFile(filepath.Join("..", "..", "docs", "sdk", "go.md"))))
+	doc := string(must(os.ReadFile(filepath.Join("..", "..", "docs", "develop", "go.md"))))
 	blocks := regexp.MustCompile("(?s)```go\n(.*?)```").FindAllStringSubmatch(doc, -1)
 	if len(blocks) < 5 {
 		t.Errorf("%d blocks of code", len(blocks))

@@ -9,7 +9,7 @@ import (
 
 // The license file on the page Concepts is what the tools write today, and the page explains each of its lines.
 func TestExplainedLicenseFile(t *testing.T) {
-	page, err := os.ReadFile("../../docs/CONCEPTS.md")
+	page, err := os.ReadFile("../../docs/start/concepts.md")
 	if err != nil {
 		t.Fatal(err)
 	}

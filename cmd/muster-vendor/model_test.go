@@ -15,7 +15,7 @@ var modelRow = regexp.MustCompile("(?m)^\\| \\*\\*(.+)\\*\\* \\|.+\\| `(\\S+)` \
 
 // Each command of the manual's table makes a license with the charge way and the terms of its row.
 func TestTableOfModels(t *testing.T) {
-	manual, err := os.ReadFile("../../docs/LICENSING.md")
+	manual, err := os.ReadFile("../../docs/sell/license-models.md")
 	if err != nil {
 		t.Fatal(err)
 	}

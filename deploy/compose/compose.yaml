@@ -1,5 +1,5 @@
 # A cluster of three muster servers, to try it or for three disks on one machine. How to set
-# it up: docs/guides/containers.md.
+# it up: docs/install/containers.md.
 name: muster
 
 x-server: &server

@@ -1,4 +1,4 @@
-# One muster server. How to set it up: docs/INSTALL.md, "In a container".
+# One muster server. How to set it up: docs/install/containers.md.
 name: muster-server
 
 services:
@@ -21,7 +21,7 @@ services:
     networks: {default: {}, dashboards: {aliases: [muster.dashboards]}}
     healthcheck: {test: [CMD, /muster, token, list], interval: 10s, start_period: 5m}
 
-  # These two start only with "--profile dashboards": see docs/METRICS.md.
+  # These two start only with "--profile dashboards": see docs/install/containers.md.
   prometheus:
     profiles: [dashboards]
     image: prom/prometheus:v3.5.0

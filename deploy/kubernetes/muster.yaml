@@ -1,4 +1,4 @@
-# A cluster of three muster servers. How to set it up: docs/guides/containers.md.
+# A cluster of three muster servers. How to set it up: docs/install/containers.md.
 # The nodes reach each other, and devices reach them, under names of their own, such as
 # muster-0.muster-nodes.
 apiVersion: v1

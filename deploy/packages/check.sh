@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Installs, upgrades, removes and purges the packages in a copy of this machine's root, as
-# docs/INSTALL.md says: check.sh DIRECTORY, which has old.deb, new.deb, old.rpm, new.rpm,
+# docs/install/linux.md says: check.sh DIRECTORY, which has old.deb, new.deb, old.rpm, new.rpm,
 # vendor.deb, vendor.rpm, and the programs muster-vendor and scanner. As root, on Debian, with rpm. Nothing of the
 # machine is changed.
 set -euo pipefail

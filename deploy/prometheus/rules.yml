@@ -1,6 +1,6 @@
 # What wants somebody's attention. Quotas, failures and expiry have thresholds of
-# their own in muster (docs/ALERTS.md); MusterThresholdMet passes them on. Each
-# alert has its remedy in docs/OPERATING.md; the portal's help has it too.
+# their own in muster (docs/operate/alerts.md); MusterThresholdMet passes them on. Each
+# alert has its remedy in docs/reference/prometheus-alerts.md, and in "muster help".
 groups:
   - name: muster
     rules:

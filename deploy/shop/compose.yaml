@@ -1,4 +1,4 @@
-# Activation server, host, Caddy and the receiver for Stripe on one Linux machine: docs/guides/selling-online.md.
+# Activation server, host, Caddy and the receiver for Stripe on one Linux machine: docs/sell/selling-online.md.
 # The values come from the file .env beside this one; see env.example.
 name: muster-shop
 

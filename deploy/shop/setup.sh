@@ -1,6 +1,6 @@
 #!/bin/bash
 # setup.sh VENDOR NAME: sets up the packages muster, muster-vendor and caddy as activation server, host and proxy under
-# one public name. See docs/guides/selling-online.md. After a failure, run it again.
+# one public name. See docs/sell/selling-online.md. After a failure, run it again.
 set -Eeuo pipefail
 cd "$(dirname "$0")"
 vendor=${1-} name=${2-}

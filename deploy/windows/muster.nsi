@@ -30,6 +30,7 @@ Section
   File "${SOURCE}/muster.exe"
   File "${SOURCE}/LICENSE.txt"
   File "${SOURCE}/CHANGELOG.md"
+  RMDir /r "$INSTDIR\docs" ; pages of an earlier version may have moved
   SetOutPath "$INSTDIR\docs"
   File /r "${SOURCE}/docs/*"
   SetOutPath "$INSTDIR\examples"

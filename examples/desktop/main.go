@@ -1,4 +1,4 @@
-// Command desktop is a program for customers without a server. See docs/guides/device-licenses.md.
+// Command desktop is a program for customers without a server. See docs/operate/offline.md.
 //
 //	desktop acme.key.pub                    shows the device code
 //	desktop acme.key.pub till-1.txt         runs under the device license in that file

@@ -12,7 +12,7 @@
 //  4. It sends what is there and closes the spool. What could not be sent goes with
 //     the next run.
 //
-// docs/sdk/common.md explains the steps.
+// docs/develop/overview.md explains the steps.
 package main
 
 import (

@@ -1,4 +1,4 @@
-"""Turns Stripe's webhook events into licenses on muster's activation server. See docs/guides/selling-online.md.
+"""Turns Stripe's webhook events into licenses on muster's activation server. See docs/sell/selling-online.md.
 
 It has run only against a stand-in for Stripe. It stores nothing, and takes its settings from the environment:
 

@@ -113,7 +113,7 @@ func (m *Manual) linkHelpCommand(code *ast.CodeSpan, text string) {
 	if !ok || code.Parent().Kind() == ast.KindLink {
 		return
 	}
-	if p := m.pageCalled(name); p != nil {
+	if p := m.PageCalled(name); p != nil {
 		link := ast.NewLink()
 		link.Destination = []byte(helpAddress + p.Path)
 		code.Parent().ReplaceChild(code.Parent(), code, link)

@@ -37,7 +37,7 @@ type Manual struct {
 
 // Page is a document.
 type Page struct {
-	Path  string // without its ending, such as "guides/exhausted-quota"; "README" is the index
+	Path  string // without its ending, such as "operate/backup"; "README" is the index
 	Title string
 
 	folder  string // in the repository; the page's links start there
@@ -187,9 +187,9 @@ func nodesOf[T ast.Node](tree ast.Node) (list []T) {
 	return list
 }
 
-// Page finds a page by its path or an earlier one, in any case; nil if there is none.
+// Page finds a page by its path or an earlier one, in any case; nil if there is none. It ignores an anchor.
 func (m *Manual) Page(name string) *Page {
-	name = cmp.Or(movedPages[strings.ToLower(name)], name)
+	name, _, _ = strings.Cut(presentAddress(name), "#")
 	for _, p := range m.pages {
 		if strings.EqualFold(p.Path, name) {
 			return p
@@ -201,7 +201,6 @@ func (m *Manual) Page(name string) *Page {
 // HTML renders a page.
 func (m *Manual) HTML(p *Page) (template.HTML, error) {
 	var out bytes.Buffer
-	m.writeMovedAnchors(&out, p)
 	if err := m.markdown.Renderer().Render(&out, p.source, p.tree); err != nil {
 		return "", fmt.Errorf("manual: %s: %w", p.Path, err)
 	}

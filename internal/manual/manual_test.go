@@ -40,8 +40,8 @@ func TestTopics(t *testing.T) {
 	m := open(t)
 	for topic, want := range map[string][]string{
 		"113": {"cause: the item was revoked", "remedy: "}, "107": {"106, 107, 108, 109"}, "MusterDiskLow": {"free space"},
-		"backup": {"muster backup"}, "operating": {"SETTINGS", "ALARMS"}, "exhausted-quota": {"THE QUOTA IS USED UP"},
-		"mirrored": {"No topic is called \"mirrored\"", "Reliability"}, "grants": {"(Licensing rules"},
+		"backup": {"muster backup"}, "operating": {"SETTINGS", "devices-max"}, "exhausted-quota": {"THE QUOTA IS USED UP"},
+		"mirrored": {"No topic is called \"mirrored\"", "Reliability"}, "grants": {"(Seats"},
 	} {
 		var out strings.Builder
 		if !m.Topic(&out, topic) {
@@ -68,9 +68,9 @@ func TestTopics(t *testing.T) {
 func TestSearch(t *testing.T) {
 	m := open(t)
 	for query, want := range map[string]string{
-		"port": "guides/ports", "How do I reset my password?": "OPERATING#lost-password",
+		"port": "install/ports", "How do I reset my password?": "operate/troubleshooting#lost-password",
 		"exit codes": "reference/errors#exit-codes",
-		"seats":      "LICENSING#seats", "firew": "guides/ports", "license key": "LICENSING#projects",
+		"seats":      "operate/seats#seats", "firew": "install/ports", "license key": "operate/projects#projects",
 	} {
 		if hits := m.Search(query); len(hits) == 0 || !strings.HasPrefix(hits[0].Page+"#"+hits[0].Anchor, want) {
 			t.Errorf("%s: %v, want first %s", query, hits, want)
@@ -112,15 +112,40 @@ func rendered(t *testing.T, m *manual.Manual, name string) string {
 	return string(text)
 }
 
-// The address of a heading or a row that has moved shows a link to its new place.
+// Each released address opens its topic in a terminal. In a portal it shows the heading, or forwards to the same topic.
 func TestOldAnchors(t *testing.T) {
 	m := open(t)
-	for address := range strings.FieldsSeq(`OPERATING#120 OPERATING#error-codes OPERATING#exit-codes
-		OPERATING#the-server-does-not-start guides/scale#limits sdk/common#unreachable guides/browsers#not-kept`) {
-		name, anchor, _ := strings.Cut(address, "#")
-		link := regexp.MustCompile(`id="` + anchor + `">[^<]*<a href="help/reference/[a-z-]+#` + anchor + `"`)
-		if !link.MatchString(rendered(t, m, name)) {
-			t.Errorf("%s leads nowhere", address)
+	list, err := os.ReadFile("testdata/released-addresses.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for line := range strings.Lines(string(list)) {
+		words := strings.Fields(line)
+		if words[0] == "#" {
+			continue
+		}
+		page, forwards := rendered(t, m, words[0]), string(m.Forwards(words[0]))
+		for _, anchor := range words[1:] {
+			link := m.Link(words[0] + "#" + anchor)
+			forward := regexp.MustCompile(`id="` + anchor + `">[^<]*<a href="` + link + `[#"]`)
+			if link == "" || !strings.Contains(page, `id="`+anchor+`"`) && !forward.MatchString(forwards) {
+				t.Errorf("%s#%s leads nowhere; in a terminal, to %q", words[0], anchor, link)
+			}
+		}
+	}
+}
+
+func TestOldTopics(t *testing.T) {
+	m := open(t)
+	for topic, want := range map[string]string{
+		"OPERATING#backup-restore-verify": "operate/backup", "LICENSING#grants": "operate/seats#grants",
+		"ACTIVATION#upgrade": "install/upgrade#upgrade-the-activation-server", "cluster": "operate/high-availability",
+		"lasting problems": "operate/monitoring#health-problems", "alarms": "reference/prometheus-alerts",
+		"exhausted-quota": "operate/seats#the-quota-is-used-up", "hosting": "sell/hosting",
+		"guides/connection-problems": "operate/troubleshooting#the-application-cant-reach-the-server",
+	} {
+		if got := m.Link(topic); got != "help/"+want {
+			t.Errorf("%s leads to %q, want %s", topic, got, want)
 		}
 	}
 }
@@ -129,8 +154,8 @@ func TestPortalHasNoDeadEnds(t *testing.T) {
 	m := open(t)
 	for name, want := range map[string]string{
 		"sdk/c":                 "(sdk/c/examples/reader.c)",
-		"OPERATING":             `<a href="help/changelog">`,
-		"changelog":             `<a href="help/OPERATING#upgrade">`,
+		"install/upgrade":       `<a href="help/changelog">`,
+		"changelog":             `<a href="help/install/upgrade">`,
 		"tutorials/individuals": `<img src="help/img/buyer-phone.png"`,
 	} {
 		if !strings.Contains(rendered(t, m, name), want) {
@@ -144,11 +169,11 @@ func TestTerminalHasNoDeadEnds(t *testing.T) {
 	for topic, want := range map[string]string{
 		"sdk/c":                    "(sdk/c/examples/reader.c)",
 		"changelog":                "BEFORE YOU UPGRADE",
-		"entitlement":              "(The activation server)",
+		"entitlement":              "(Glossary)",
 		"quota":                    "(Glossary)",
 		"lmstat":                   "muster seats",
 		"protocol":                 "docs/internals/PROTOCOL.md",
-		"new-machine":              "grants: muster help LICENSING#grants\n",
+		"new-machine":              "grants: muster help operate/seats#grants\n",
 		"guides/cluster#set-it-up": "\n       # systemctl start muster\n\n4. Repeat",
 	} {
 		var out strings.Builder
@@ -183,7 +208,7 @@ func TestPages(t *testing.T) {
 	if index == nil {
 		t.Fatal("there is no index")
 	}
-	if html, err := m.HTML(index); err != nil || strings.Contains(string(html), "contributors") || !strings.Contains(string(html), "METRICS") {
+	if html, err := m.HTML(index); err != nil || strings.Contains(string(html), "contributors") || !strings.Contains(string(html), "operate/monitoring") {
 		t.Errorf("the index lists pages for developers, or not those for users: %v", err)
 	}
 	seen, rest := map[string]string{}, []string{index.Path}

@@ -3,44 +3,11 @@ package manual
 import (
 	"fmt"
 	"html"
-	"io"
+	"html/template"
+	"maps"
 	"path"
 	"slices"
 	"strings"
-)
-
-// Released versions have printed and mailed addresses of the manual. These tables keep them working.
-var (
-	// movedPages has the present path for an earlier one, which is in lower case.
-	movedPages = map[string]string{
-		"glossary":                          "reference/glossary",
-		"guides/android":                    "sdk/android",
-		"guides/browsers":                   "sdk/typescript",
-		"guides/license-files-by-mail":      "guides/license-refused",
-		"guides/licensing-your-application": "tutorials/developer",
-		"guides/react-native":               "sdk/react-native",
-		"guides/waiting-for-a-seat":         "guides/batch-systems-and-ci",
-		"measurements":                      "PERFORMANCE",
-		"sdk":                               "sdk/go",
-		"threats":                           "SECURITY",
-	}
-	// movedTables has, for a page, the page that took over some of its headings and rows.
-	movedTables = map[string]string{
-		"OPERATING":                "reference/errors",
-		"guides/connecting-a-shop": "reference/shops",
-		"guides/selling-online":    "reference/shops",
-		"guides/containers":        "reference/containers",
-		"guides/scale":             "reference/limits",
-		"sdk/common":               "reference/sdk-errors",
-		"sdk/typescript":           "reference/sdk-errors",
-	}
-	// forContributors has the files of pages that have left the manual.
-	forContributors = map[string]string{
-		"BENCH":           "docs/internals/BENCH.md",
-		"PERFORMANCE":     "docs/internals/PERFORMANCE.md",
-		"PROTOCOL":        "docs/internals/PROTOCOL.md",
-		"sdk/conformance": "docs/internals/CONFORMANCE.md",
-	}
 )
 
 // addPointers adds a page that names the file for each of forContributors. They are neither listed nor searched.
@@ -51,27 +18,69 @@ func (m *Manual) addPointers() {
 	}
 }
 
-// movedPageCalled finds a page by the last part of its earlier path.
-func (m *Manual) movedPageCalled(name string) *Page {
-	for earlier := range movedPages {
-		if strings.EqualFold(path.Base(earlier), name) {
-			return m.Page(earlier)
-		}
+// presentAddress is where a page is now: a path, or a section's address if it was merged into another page.
+func presentAddress(name string) string {
+	if successors := movedPages[strings.ToLower(name)]; successors != nil {
+		return successors[0]
 	}
-	return nil
+	return name
 }
 
-// writeMovedAnchors writes a link for each anchor that has left a page. A browser does not send the anchor, so the
-// server can't redirect it. The style sheet shows only the link that the address names.
-func (m *Manual) writeMovedAnchors(w io.Writer, p *Page) {
-	to := m.Page(movedTables[p.Path])
-	if to == nil {
-		return
+// MergedInto is the portal's address of the section that an earlier page has become, or "".
+func MergedInto(name string) string {
+	if address := presentAddress(name); address != name && strings.Contains(address, "#") {
+		return helpAddress + address
 	}
-	for _, anchor := range slices.Compact(slices.Sorted(slices.Values(to.anchors))) {
-		if !slices.Contains(p.anchors, anchor) {
-			fmt.Fprintf(w, `<p class="moved" id="%s">This topic is on the page <a href="%s#%s">%s</a>.</p>`,
-				anchor, helpAddress+to.Path, anchor, html.EscapeString(to.Title))
+	return ""
+}
+
+// movedAnchors has the present address for each anchor of an earlier page.
+func (m *Manual) movedAnchors(name string) map[string]string {
+	name = strings.ToLower(name)
+	addresses := map[string]string{}
+	for _, successor := range slices.Backward(movedPages[name]) { // the first one wins
+		p := m.Page(successor)
+		for _, anchor := range p.anchors {
+			addresses[anchor] = p.Path + "#" + anchor
 		}
 	}
+	for earlier, address := range renamedHeadings {
+		if anchor, ok := strings.CutPrefix(earlier, name+"#"); ok {
+			addresses[anchor] = address
+		}
+	}
+	return addresses
+}
+
+// movedTopic is the present address for an earlier page or heading, also by its last part alone; "" for none.
+func (m *Manual) movedTopic(topic string) string {
+	if name, anchor, ok := strings.Cut(topic, "#"); ok {
+		return m.movedAnchors(name)[anchor]
+	}
+	for _, earlier := range slices.Sorted(maps.Keys(movedPages)) {
+		if spelling(path.Base(earlier)) == spelling(topic) {
+			return presentAddress(earlier)
+		}
+	}
+	for _, earlier := range slices.Sorted(maps.Keys(renamedHeadings)) {
+		if strings.HasSuffix(earlier, "#"+Anchor(topic)) {
+			return renamedHeadings[earlier]
+		}
+	}
+	return ""
+}
+
+// Forwards renders a link for each anchor of an earlier page that is missing on the page shown in its place. A browser
+// does not send the anchor, so the server can't redirect it. The portal's script follows the link that the address
+// names, and the style sheet hides the others.
+func (m *Manual) Forwards(name string) template.HTML {
+	var out strings.Builder
+	shown, addresses := m.Page(name), m.movedAnchors(name)
+	for _, anchor := range slices.Sorted(maps.Keys(addresses)) {
+		if to := addresses[anchor]; !slices.Contains(shown.anchors, anchor) {
+			fmt.Fprintf(&out, `<p class="moved" id="%s">This topic is on the page <a href="%s">%s</a>.</p>`,
+				anchor, helpAddress+to, html.EscapeString(m.Page(to).Title))
+		}
+	}
+	return template.HTML(out.String())
 }

@@ -17,6 +17,8 @@ var (
 		"log in ", "login ", "logs in ", "login ", "sign in ", "login ", "forgotten ", "lost ", "forgot ", "lost ",
 		"can't ", "cannot ", "can’t ", "cannot ", "licence", "license", "email", "mail",
 		"renewed", "renew", "renewal", "renew", "replaced", "replace", "exhausted", "used up",
+		"air gap ", "air-gapped ", "air-gap ", "air-gapped ", "airgap ", "air-gapped ", "air gapped", "air-gapped",
+		"rollback", "roll back", "denied", "denial", "load testing", "load test", "metered", "metering",
 	)
 	// fillers say nothing about a topic.
 	fillers = wordsOf("a an and do how i is my of the to what")
@@ -107,16 +109,20 @@ const (
 
 // ranks are those of pages, and of the other pages of a folder. The default is rankGuide.
 var ranks = map[string]int{
-	"OPERATING": rankReference, "LICENSING": rankReference, "reference/errors": rankReference,
-	"reference/limits": rankGuide,
-	"sdk":              rankDeveloper, "reference/glossary": rankDeveloper, "reference/sdk-errors": rankDeveloper,
+	"operate/settings": rankReference, "operate/projects": rankReference, "operate/backup": rankReference,
+	"sell/license-models": rankReference, "reference/errors": rankReference,
+	"reference/prometheus-alerts": rankReference,
 
-	"guides/coming-from-flexnet-or-keygen": rankComparison,
+	"reference/limits": rankGuide, "reference/versions": rankGuide, "reference/license-fields": rankGuide,
 
-	"CONCEPTS":  rankExample,
-	"reference": rankList,
-	"tutorials": rankTutorial,
-	indexPath:   rankIndex,
+	"develop": rankDeveloper, "reference/glossary": rankDeveloper, "reference/sdk-errors": rankDeveloper,
+
+	"start/coming-from-flexnet-or-keygen": rankComparison,
+
+	"start/concepts": rankExample,
+	"reference":      rankList,
+	"start":          rankTutorial,
+	indexPath:        rankIndex,
 }
 
 func rankOf(path string) int {

@@ -31,11 +31,14 @@ func (p place) linksAway() (links []*ast.Link) {
 // find looks for a topic among the names of pages, then among errors, then in the pages for operators, then in those for
 // developers, then in the reference. Its sections, and the steps of a tutorial, are found only by their whole title.
 func (m *Manual) find(topic string) (place, bool) {
-	if p := m.pageCalled(topic); p != nil {
+	if found, ok := m.placeAt(topic); ok {
+		return found, true
+	}
+	if p := m.PageCalled(topic); p != nil {
 		return p.place(), true
 	}
-	if s := m.sectionAt(topic); s != nil {
-		return s.place(), true
+	if found, ok := m.placeAt(m.movedTopic(topic)); ok {
+		return found, true
 	}
 	if row, ok := m.errorRow(topic); ok {
 		return row, true
@@ -58,39 +61,50 @@ func (m *Manual) find(topic string) (place, bool) {
 // preferGlossary replaces a guide's row by the word's definition. Such a row has a narrower meaning, as "quota" has
 // among the steps of a check.
 func (m *Manual) preferGlossary(found place, topic string) place {
-	glossary := m.sectionAt("reference/glossary#glossary")
-	if glossary == nil || rankOf(found.page.Path) == rankReference || found.nodes[0].Kind() != tables.KindTableRow {
+	if rankOf(found.page.Path) == rankReference || found.nodes[0].Kind() != tables.KindTableRow {
 		return found
 	}
-	if row, ok := glossary.row(Anchor(topic)); ok {
+	if row, ok := m.placeAt("reference/glossary#" + Anchor(topic)); ok {
 		return row
 	}
 	return found
 }
 
-// pageCalled finds a page by its path, or else, outside the reference, by the last part of it.
-func (m *Manual) pageCalled(name string) *Page {
-	if p := m.Page(name); p != nil {
-		return p
+// PageCalled finds a page by its path, or else, outside the reference, by the last part of it; nil if there is none.
+func (m *Manual) PageCalled(name string) *Page {
+	for _, p := range m.pages {
+		if strings.EqualFold(p.Path, name) {
+			return p
+		}
 	}
 	for _, p := range m.pages {
 		if rankOf(p.Path) != rankList && spelling(path.Base(p.Path)) == spelling(name) {
 			return p
 		}
 	}
-	return m.movedPageCalled(name)
+	return nil
 }
 
-// sectionAt finds a section by an address such as "LICENSING#grants".
-func (m *Manual) sectionAt(address string) *Section {
-	name, anchor, _ := strings.Cut(address, "#")
+// placeAt finds a page, a section or a row by an address such as "operate/seats#grants".
+func (m *Manual) placeAt(address string) (place, bool) {
+	name, anchor, _ := strings.Cut(presentAddress(address), "#")
 	p := m.Page(name)
-	for _, s := range m.sections {
-		if s.Page == p && s.Anchor == anchor {
-			return s
+	if p == nil {
+		return place{}, false
+	}
+	if anchor == "" {
+		return p.place(), true
+	}
+	sections := slices.DeleteFunc(slices.Clone(m.sections), func(s *Section) bool { return s.Page != p })
+	if i := slices.IndexFunc(sections, func(s *Section) bool { return s.Anchor == anchor }); i >= 0 {
+		return sections[i].place(), true
+	}
+	for _, s := range sections {
+		if row, ok := s.row(anchor); ok {
+			return row, true
 		}
 	}
-	return nil
+	return place{}, false
 }
 
 func (p *Page) place() place { return place{page: p, nodes: []ast.Node{p.tree}} }
@@ -123,7 +137,7 @@ func (s *Section) placeOf(row ast.Node) place {
 	return place{s.Page, s.anchorsOf(row)[0], []ast.Node{row}}
 }
 
-// findIn looks among headings, then among rows such as error codes and alarms, then among headings that hold the
+// findIn looks among headings, then among rows such as error codes and alerts, then among headings that hold the
 // topic's words. A row of a guide gives way to such a heading of the reference.
 func findIn(sections []*Section, topic string) (place, bool) {
 	anchor, titled := Anchor(strings.TrimSpace(topic)), shortestTitle(sections, queryOf(topic))

@@ -17,7 +17,7 @@ import (
 
 const hookSecret = "a secret of the operator"
 
-// verify is what docs/ALERTS.md tells receivers to do.
+// verify is what docs/operate/alerts.md tells receivers to do.
 func verify(secret string, r *http.Request, body []byte) error {
 	mac := hmac.New(sha256.New, []byte(secret))
 	mac.Write([]byte(r.Header.Get("Muster-Timestamp") + "."))

@@ -61,7 +61,7 @@ func (p Lasting) ID() string {
 }
 
 // Link is the portal's page for the problem.
-func (p Lasting) Link() string { return cmp.Or(p.Page, "help/OPERATING#lasting-problems") }
+func (p Lasting) Link() string { return cmp.Or(p.Page, "help/operate/monitoring#health-problems") }
 
 // Merge joins lists. Urgent problems come first, and each stands once.
 func Merge(lists ...[]Lasting) []Lasting {

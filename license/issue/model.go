@@ -30,7 +30,7 @@ const (
 	TrialModel   = "trial"
 )
 
-// Models are all models. docs/LICENSING.md has a table of them.
+// Models are all models. docs/sell/license-models.md has a table of them.
 var Models = []Model{
 	{Name: Perpetual, Sells: "a number of devices, without an end", ChargeWay: license.DeviceYearly},
 	{Name: Subscription, Sells: "a number of devices, until a day", ChargeWay: license.DeviceMonthly},

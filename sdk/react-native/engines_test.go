@@ -30,7 +30,7 @@ func check(t *testing.T, err error) {
 }
 
 func TestGuideShowsTheExample(t *testing.T) {
-	page, err := os.ReadFile("../../docs/sdk/react-native.md")
+	page, err := os.ReadFile("../../docs/develop/react-native.md")
 	check(t, err)
 	example, err := os.ReadFile("../../examples/react-native/license.js")
 	check(t, err)

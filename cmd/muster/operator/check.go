@@ -89,7 +89,7 @@ func (a *connection) check(cmd *cobra.Command, o sdk.CheckOptions, dir string) e
 		_, err = fmt.Fprint(terminal.Wrapping(cmd.OutOrStdout()), d)
 	}
 	if err == nil && !d.OK {
-		err = errors.New(`the check failed; "muster help guides/connection-problems" explains each step`)
+		err = errors.New(`the check failed; "muster help cannot connect" explains each step`)
 	}
 	return err
 }

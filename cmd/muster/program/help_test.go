@@ -30,12 +30,12 @@ func TestHelpAnswers(t *testing.T) {
 		"floating":                  {"floating", "concurrent-device"},
 		"can't reach the server":    {"THE APPLICATION CAN'T REACH THE SERVER", "muster check"},
 		"backup":                    {"Back up a running server"},
-		"settings":                  {"SETTINGS", "(Operating a server)"},
+		"settings":                  {"SETTINGS", "devices-max"},
 		"151":                       {"151", "remedy"},
 		"disk full":                 {"WHEN THE DISK IS NEARLY FULL"},
-		"tls":                       {"TLS FOR THE PORTAL", "(Operating a server)"},
+		"tls":                       {"TLS FOR THE PORTAL", "(Remote access, TLS and proxies)"},
 		"the server does not start": {"THE SERVER DOES NOT START"},
-		"upgrade":                   {"UPGRADE", "(Operating a server)"},
+		"upgrade":                   {"UPGRADE", "take a backup"},
 		"listen":                    {"listen", "address for devices"},
 		"busy":                      {"busy", "overloaded", "(Errors of the server)"},
 		"license refused":           {"THE LICENSE FILE IS REFUSED", "ask your vendor"},
@@ -51,10 +51,10 @@ func TestHelpAnswers(t *testing.T) {
 		"slot":                      {"slot", "3 minutes"},
 		"idle-time":                 {"idle-time", "MUSTER_IDLE_TIME", "15m"},
 		"ACTIVATION":                {"THE ACTIVATION SERVER"},
-		"portal":                    {"Let other computers", "muster help PORTAL"},
+		"portal":                    {"Let other computers", "muster help operate/portal"},
 		"MusterClusterNodeAway":     {"MusterClusterNodeAway", "muster cluster remove"},
 		"error 120":                 quota, "LIMIT_EXCEEDED": quota, "MUSTER_LIMIT_EXCEEDED": quota, "MusterError.LimitExceeded": quota,
-		"no license server answered (tcp://a:4808): check the network": {"UNREACHABLE", "connection-problems"},
+		"no license server answered (tcp://a:4808): check the network": {"UNREACHABLE", "operate/troubleshooting"},
 		"listen tcp :4808: bind: address already in use":               {"address already in use", "stop the program"},
 		"autocompletion": {"Commands", "muster completion"},
 
@@ -126,11 +126,11 @@ var settingRow = regexp.MustCompile("(?m)^\\| `(.+?)` \\| (?:–|`(.+?)`) \\|")
 
 // The table of settings has the defaults of the flags.
 func TestSettingsOfManual(t *testing.T) {
-	page, err := fs.ReadFile(docs.Files, "OPERATING.md")
+	page, err := fs.ReadFile(docs.Files, "operate/settings.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	table, _, _ := strings.Cut(string(page), "\n### ")
+	table, _, _ := strings.Cut(string(page), "\n## ")
 	flags, rows := serveCommand().Flags(), settingRow.FindAllStringSubmatch(table, -1)
 	for _, row := range rows {
 		defaults := strings.Split(row[2], "`, `")
@@ -152,7 +152,7 @@ var commandText = regexp.MustCompile("(?m)(?:`|^[$#] )muster ([a-z][^`\n|&>]*)")
 func TestCommandsOfManual(t *testing.T) {
 	top, _ := fs.Glob(docs.Files, "*.md")
 	below, _ := fs.Glob(docs.Files, "*/*.md")
-	for _, name := range slices.DeleteFunc(append(top, below...), func(n string) bool { return n == "guides/windows.md" }) {
+	for _, name := range slices.DeleteFunc(append(top, below...), func(n string) bool { return n == "install/windows.md" }) {
 		page, _ := fs.ReadFile(docs.Files, name)
 		if strings.HasPrefix(name, "reference/") && strings.Contains(string(page), " [flags]") {
 			continue // generated from the commands themselves

@@ -9,7 +9,7 @@ import (
 )
 
 const commandsIntroduction = "`--help` shows these texts for each command. " +
-	"Windows also has [the command `service`](../guides/windows.md).\n" +
+	"Windows also has [the command `service`](../install/windows.md).\n" +
 	"The command `completion` prints a script that completes commands in bash, zsh, fish or PowerShell."
 
 const settingsIntroduction = "A setting of `muster serve` is a flag (`--log-level debug`), an environment variable, " +

@@ -23,7 +23,7 @@ import (
 	"muster/internal/testing/proof"
 )
 
-// guideRow is a row of the table in docs/guides/cluster.md.
+// guideRow is a row of the table in docs/operate/high-availability.md.
 type guideRow struct {
 	happened string
 	says     []string // texts of the status, in this order
@@ -32,7 +32,7 @@ type guideRow struct {
 
 func guideRows(t *testing.T) (rows []guideRow) {
 	t.Helper()
-	text, err := os.ReadFile("../../../docs/guides/cluster.md")
+	text, err := os.ReadFile("../../../docs/operate/high-availability.md")
 	if err != nil {
 		t.Fatal(err)
 	}

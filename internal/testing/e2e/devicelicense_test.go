@@ -62,7 +62,7 @@ func TestDeviceLicenseOfVendor(t *testing.T) {
 		t.Fatalf("build: %v\n%s", err, out)
 	}
 	var commands []string
-	for line := range strings.Lines(readFile(t, "../../../docs/guides/device-licenses.md")) {
+	for line := range strings.Lines(readFile(t, "../../../docs/operate/offline.md")) {
 		if command, ok := strings.CutPrefix(line, "$ muster-vendor "); ok {
 			commands = append(commands, "./muster-vendor "+command)
 		}

@@ -24,7 +24,7 @@ func TestTutorials(t *testing.T) {
 			t.Parallel()
 			r := newReader(t)
 			for _, name := range journey {
-				text, err := os.ReadFile(filepath.Join("..", "..", "..", "docs", "tutorials", name))
+				text, err := os.ReadFile(filepath.Join("..", "..", "..", "docs", "start", name))
 				if err != nil {
 					t.Fatal(err)
 				}

@@ -50,18 +50,18 @@ func runHAProxy(t *testing.T, addr, config string) {
 }
 
 // startHAProxy has HAProxy forward the device port, with the configuration of
-// docs/PROXY.md but for the header that it sends.
+// docs/install/proxy-and-tls.md but for the header that it sends.
 func startHAProxy(w *world, header string) (device string) {
 	config := proxyBlocks(w.t, "haproxy", 2)[1]
 	if !strings.Contains(config, " send-proxy-v2 ") {
-		w.t.Fatal("docs/PROXY.md sends no header")
+		w.t.Fatal("docs/install/proxy-and-tls.md sends no header")
 	}
 	device = freeport.Must(w.t)
 	runHAProxy(w.t, device, strings.NewReplacer(":4808\n", device+"\n", "10.0.0.7:4808", w.p.Port.Addr().String()+" source "+proxyHost, "send-proxy-v2", header).Replace(config))
 	return device
 }
 
-// What docs/PROXY.md says of HAProxy works with Debian's: the server knows devices
+// What docs/install/proxy-and-tls.md says of HAProxy works with Debian's: the server knows devices
 // by their own addresses, and takes a proxy's word alone.
 func TestHAProxy(t *testing.T) {
 	proof.Slow(t)

@@ -91,7 +91,7 @@ func metricHelps(t *testing.T) map[string]string {
 	return helps
 }
 
-// Every metric describes itself, and those that docs/METRICS.md names exist.
+// Every metric describes itself, and those that docs/operate/monitoring.md names exist.
 func TestMetricsAreDocumented(t *testing.T) {
 	helps := metricHelps(t)
 	for name, help := range helps {
@@ -99,7 +99,7 @@ func TestMetricsAreDocumented(t *testing.T) {
 			t.Errorf("%s has no help", name)
 		}
 	}
-	named := regexp.MustCompile(`muster_[a-z_]+`).FindAllString(readFile(t, "../../../docs/METRICS.md"), -1)
+	named := regexp.MustCompile(`muster_[a-z_]+`).FindAllString(readFile(t, "../../../docs/operate/monitoring.md"), -1)
 	for _, name := range named {
 		if helps[name] == "" {
 			t.Errorf("%s is documented, and is no metric", name)
@@ -110,7 +110,7 @@ func TestMetricsAreDocumented(t *testing.T) {
 	}
 }
 
-// The table "How many series" in docs/METRICS.md agrees with what a server exports.
+// The table "How many series" in docs/operate/monitoring.md agrees with what a server exports.
 func TestSeriesAreDocumented(t *testing.T) {
 	w := newWorld(t)
 	credit := terms("credit", "Other", "scan", "1000", 30, license.Field{Name: "Credit", Value: "10"})
@@ -125,7 +125,7 @@ func TestSeriesAreDocumented(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	page, err := os.ReadFile("../../../docs/METRICS.md")
+	page, err := os.ReadFile("../../../docs/operate/monitoring.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -140,7 +140,7 @@ func TestSeriesAreDocumented(t *testing.T) {
 		fmt.Sprintf("| server | about %d,", (ofServer+5)/10*10),
 	} {
 		if !strings.Contains(string(page), row) {
-			t.Errorf("docs/METRICS.md should have the row %q", row)
+			t.Errorf("docs/operate/monitoring.md should have the row %q", row)
 		}
 	}
 }

@@ -19,10 +19,10 @@ import (
 	"muster/license"
 )
 
-// proxyBlocks are the configurations for a proxy in docs/PROXY.md.
+// proxyBlocks are the configurations for a proxy in docs/install/proxy-and-tls.md.
 func proxyBlocks(t *testing.T, proxy string, want int) (blocks []string) {
 	t.Helper()
-	text, err := os.ReadFile("../../../docs/PROXY.md")
+	text, err := os.ReadFile("../../../docs/install/proxy-and-tls.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -30,7 +30,7 @@ func proxyBlocks(t *testing.T, proxy string, want int) (blocks []string) {
 		blocks = append(blocks, block[1])
 	}
 	if len(blocks) != want {
-		t.Fatalf("%d configurations for %s in docs/PROXY.md, want %d", len(blocks), proxy, want)
+		t.Fatalf("%d configurations for %s in docs/install/proxy-and-tls.md, want %d", len(blocks), proxy, want)
 	}
 	return blocks
 }
@@ -80,7 +80,7 @@ func awaitPort(t *testing.T, addr string) {
 	})
 }
 
-// What docs/PROXY.md says works with Debian's nginx: the portal and API below a
+// What docs/install/proxy-and-tls.md says works with Debian's nginx: the portal and API below a
 // path, metrics that need a token, and devices by HTTP and by TCP.
 func TestNginx(t *testing.T) {
 	w := newHTTPWorld(t)

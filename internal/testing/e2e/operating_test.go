@@ -22,15 +22,15 @@ import (
 )
 
 // operatingTable is the first column of the table below a heading of
-// docs/reference/errors.md or docs/OPERATING.md, row by row.
+// docs/reference/errors.md or docs/reference/prometheus-alerts.md, row by row.
 func operatingTable(t *testing.T, heading string) (rows []string) {
 	t.Helper()
-	text := readFile(t, "../../../docs/reference/errors.md") + readFile(t, "../../../docs/OPERATING.md")
-	_, section, found := strings.Cut(text, "\n## "+heading+"\n")
+	text := readFile(t, "../../../docs/reference/errors.md") + readFile(t, "../../../docs/reference/prometheus-alerts.md")
+	_, section, found := strings.Cut(text, "# "+heading+"\n")
 	if !found {
 		t.Fatalf("the manual has no %q", heading)
 	}
-	section, _, _ = strings.Cut(section, "\n## ")
+	section, _, _ = strings.Cut(section, "\n#")
 	for _, line := range strings.Split(section, "\n") {
 		if strings.HasPrefix(line, "| ") {
 			rows = append(rows, strings.TrimSpace(strings.Split(line, " | ")[0][1:]))
@@ -97,7 +97,7 @@ func TestOperatingTables(t *testing.T) {
 	for _, m := range regexp.MustCompile(`(?m)^\s*- alert: (\S+)$`).FindAllStringSubmatch(string(rules), -1) {
 		alarms = append(alarms, "`"+m[1]+"`")
 	}
-	holdTable(t, "alarms", operatingTable(t, "Alerts"), alarms)
+	holdTable(t, "alarms", operatingTable(t, "Prometheus alerts"), alarms)
 	if len(codes) < 20 || len(exits) < 5 || len(alarms) < 10 {
 		t.Errorf("%d codes, %d exit codes, %d alerts were found", len(codes), len(exits), len(alarms))
 	}

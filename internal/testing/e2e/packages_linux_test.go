@@ -30,7 +30,7 @@ func TestPackages(t *testing.T) { // [PKG-2]
 			t.Fatalf("build.sh: %v\n%s", err, out)
 		}
 		for made, short := range map[string]string{"muster_" + version + "-1_amd64.deb": name + ".deb", "muster-" + version + "-1.x86_64.rpm": name + ".rpm"} {
-			if err := os.Rename(filepath.Join(dir, made), filepath.Join(dir, short)); err != nil { // the names of docs/INSTALL.md
+			if err := os.Rename(filepath.Join(dir, made), filepath.Join(dir, short)); err != nil { // the names of docs/install/linux.md
 				t.Fatal(err)
 			}
 		}

@@ -179,7 +179,7 @@ func TestPodKeepsOperatorsHostNames(t *testing.T) {
 // inGuide returns the group of a pattern in the pages on containers.
 func inGuide(t *testing.T, pattern string) string {
 	match := regexp.MustCompile(pattern).FindStringSubmatch(
-		readFile(t, "../../../docs/guides/containers.md") + readFile(t, "../../../docs/reference/containers.md"))
+		readFile(t, "../../../docs/install/containers.md") + readFile(t, "../../../docs/reference/containers.md"))
 	if match == nil {
 		t.Fatalf("the guide has nothing like %s", pattern)
 	}
@@ -203,7 +203,7 @@ func TestPodsShareACertificate(t *testing.T) {
 	}
 }
 
-// TestPods follows docs/guides/containers.md with the containers of the StatefulSet [PKG-3].
+// TestPods follows docs/install/containers.md with the containers of the StatefulSet [PKG-3].
 func TestPods(t *testing.T) {
 	pods := newPods(t, 3)
 	for _, c := range []core.Container{pods[0].set.Spec.Template.Spec.Containers[0], pods[0].set.Spec.Template.Spec.InitContainers[0]} {

@@ -276,7 +276,7 @@ func (p *prometheusServer) checkRules() {
 		p.t.Fatalf("rules: %+v", data)
 	}
 	helps := metricHelps(p.t)
-	operating, err := os.ReadFile("../../../docs/OPERATING.md")
+	operating, err := os.ReadFile("../../../docs/reference/prometheus-alerts.md")
 	if err != nil {
 		p.t.Fatal(err)
 	}
@@ -290,7 +290,7 @@ func (p *prometheusServer) checkRules() {
 			}
 		}
 		if !strings.Contains(string(operating), "`"+r.Name+"`") {
-			p.t.Errorf("docs/OPERATING.md says nothing about the alert %s", r.Name)
+			p.t.Errorf("docs/reference/prometheus-alerts.md says nothing about the alert %s", r.Name)
 		}
 	}
 }

@@ -18,7 +18,7 @@ var screenshots = flag.String("screenshots", "", "directory for screenshots of e
 
 var everyPage = flag.Bool("every-page", false, "with -screenshots: all pages at three widths, to look at, instead of the manual's pictures")
 
-// TestScreenshots makes the pictures of docs/PORTAL.md: go test ./internal/testing/e2e -run '^TestScreenshot' -screenshots $PWD/docs/img
+// TestScreenshots makes the pictures of docs/operate/portal.md: go test ./internal/testing/e2e -run '^TestScreenshot' -screenshots $PWD/docs/img
 func TestScreenshots(t *testing.T) {
 	if *screenshots == "" {
 		t.Skip("makes pictures only when -screenshots names a directory")

@@ -36,3 +36,32 @@ func TestFileNamesFitEverySystem(t *testing.T) {
 		}
 	}
 }
+
+// In the two large packages, the first word of a file's name is its subject.
+func TestFilesSortBySubject(t *testing.T) {
+	const filesMax, subjectsMax = 25, 20
+	for _, folder := range []string{"engine", "admin"} {
+		files := map[string]int{}
+		for _, name := range gitFiles(t, ":(glob)"+folder+"/*.go", ":!*_test.go") {
+			subject, _, _ := strings.Cut(strings.TrimSuffix(name, ".go"), "_")
+			files[subject]++
+		}
+		for subject, n := range files {
+			if n > filesMax {
+				t.Errorf("%s has %d files, want at most %d", subject, n, filesMax)
+			}
+		}
+		if len(files) > subjectsMax {
+			t.Errorf("%s has %d subjects, want at most %d; see the list in its doc.go", folder, len(files), subjectsMax)
+		}
+	}
+}
+
+// gitFiles lists the files of the checkout that match the patterns.
+func gitFiles(t *testing.T, patterns ...string) []string {
+	out, err := exec.Command("git", append([]string{"-C", "../../..", "ls-files", "--"}, patterns...)...).Output()
+	if err != nil {
+		t.Skipf("this is no checkout of git: %v", err)
+	}
+	return strings.Fields(string(out))
+}

@@ -32,7 +32,7 @@ const referenceFolder = "reference/"
 
 // The manual without its reference can be read in two hours. Words are counted as by wc -w.
 func TestManualIsShort(t *testing.T) {
-	const wordsMax = 28_500
+	const wordsMax = 27_000
 	words := 0
 	for name, text := range userPages(t) {
 		if !strings.HasPrefix(name, referenceFolder) {
@@ -119,8 +119,9 @@ func TestQuotedMessagesExist(t *testing.T) {
 	for line := range grepSources(t, `".*"`, "license/*.go", "engine/catalog/*.go", "admin/*.go", ":!*_test.go") {
 		texts += line
 	}
-	for _, name := range []string{"guides/license-refused.md", "guides/single-sign-on.md"} {
+	for _, name := range []string{"operate/troubleshooting.md", "operate/single-sign-on.md"} {
 		_, table, _ := strings.Cut(pages[name], "| message |")
+		table, _, _ = strings.Cut(table, "\n\n")
 		for _, cell := range regexp.MustCompile(`(?m)^\|[^|]*`).FindAllString(table, -1) {
 			for _, message := range quote.FindAllStringSubmatch(cell, -1) {
 				if !strings.Contains(texts, message[1]) {
@@ -135,7 +136,7 @@ func TestQuotedMessagesExist(t *testing.T) {
 func TestMemoryFigureAgrees(t *testing.T) {
 	measured := readFile(t, "../../../docs/internals/PERFORMANCE.md")
 	figure := regexp.MustCompile(`up to (\d+ bytes) per device`).FindStringSubmatch(measured)
-	for _, name := range []string{"README.md", "docs/guides/scale.md"} {
+	for _, name := range []string{"README.md", "docs/install/machine-size.md"} {
 		if figure == nil || !strings.Contains(readFile(t, "../../../"+name), figure[1]+" of memory") {
 			t.Errorf("%s lacks the figure %q", name, figure)
 		}

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The public Go packages, those that docs/sdk/go.md names, against each release.
+# The public Go packages, those that docs/develop/go.md names, against each release.
 #
 #   apidiff.sh                  fails when an identifier of a release is gone or changed
 #   apidiff.sh write TREE INTO  writes what the packages of a source tree export

@@ -10,12 +10,12 @@ import (
 // The manual's procedures, with each service under its own user and the commands under sudo.
 
 var (
-	moveData   = asPrinted("OPERATING", "### Move the data directory")
+	moveData   = asPrinted("operate/settings", "## Move the data directory")
 	newDisk    = all(stopService, sudo("mount -t tmpfs -o mode=755 tmpfs /var/lib/muster"))
 	linkedData = all(moveData, stopService, sudo("mv /srv/muster /srv/disk; ln -s disk /srv/muster"), startService)
 	// restoreInside is how the manual of 1.1.0 restored onto a mounted disk.
 	restoreInside = all(stopService, sudo("muster restore "+tuesday+" --data "+data+"restored"))
-	restoreMoved  = asPrinted("OPERATING", "### Restore\n", "/var/lib/muster", "/srv/muster")
+	restoreMoved  = asPrinted("operate/backup", "## Restore\n", "/var/lib/muster", "/srv/muster")
 )
 
 var procedures = map[string]step{
@@ -97,14 +97,14 @@ func TestUpgradeAndBack(t *testing.T) {
 	}
 	upgrade := all(stopService, replacePrograms(today), startService)
 	emptyScene(t).take("the license server", all(on('a'), install(old), firstLicense, upgrade, countsOn(0),
-		stopService, replacePrograms(old), refused(startService), asPrinted("OPERATING", "### Going back"),
+		stopService, replacePrograms(old), refused(startService), asPrinted("install/upgrade", "## Roll back"),
 		sudo("install programs/today/muster /usr/local/bin/new"), withoutSudo("new use 1 --key key --product App"),
 		nightlyBackup, upgrade, countsOn(1)))
 
 	restartVendor := sudo("systemctl restart muster-vendor")
 	emptyScene(t).take("the activation server", all(selling(old), replacePrograms(today), restartVendor, vendorBackup,
 		replacePrograms(old), refused(restartVendor), replacePrograms(today),
-		asPrinted("ACTIVATION", "### Restore the", "/backups/activation.db", "/var/lib/muster-vendor/format-5.backup",
+		asPrinted("operate/backup", "### Restore the", "/backups/activation.db", "/var/lib/muster-vendor/format-5.backup",
 			"systemctl start muster-vendor", ""), replacePrograms(old), restartVendor,
 		sudo("muster-vendor license show 1001"), replacePrograms(today), restartVendor, sellsOn))
 }
@@ -117,7 +117,7 @@ func hangUp(service string) step {
 
 // installVendor stores the passphrase without systemd's encryption.
 func installVendor(version string) step {
-	return all(unpack(version), asPrinted("ACTIVATION", "As a service",
+	return all(unpack(version), asPrinted("sell/activation-server", "As a service",
 		"systemd-ask-password -n | systemd-creds encrypt --name=passphrase -", "echo correct horse battery >"))
 }
 
@@ -130,8 +130,8 @@ func selling(version string) step {
 }
 
 var (
-	vendorBackup  = all(sudo("rm -f /backups/activation.db"), asPrinted("ACTIVATION", "## Back up the activation server"))
-	vendorRestore = asPrinted("ACTIVATION", "### Restore the activation server")
+	vendorBackup  = all(sudo("rm -f /backups/activation.db"), asPrinted("operate/backup", "## Back up the activation server"))
+	vendorRestore = asPrinted("operate/backup", "### Restore the activation server")
 	sellsOn       = all(activates, vendorBackup)
 	// activates activates that license by its link, and uses it.
 	activates = all(install(today), keep("LINK", `http\S+$`, "muster-vendor license code 1001"),

@@ -94,7 +94,7 @@ func unpack(version string) step {
 }
 
 func install(version string) step {
-	return all(unpack(version), unpackSettings(version), asPrinted("INSTALL", "On any other Linux", "tar xzf", "#"))
+	return all(unpack(version), unpackSettings(version), asPrinted("install/linux", "On any other Linux", "tar xzf", "#"))
 }
 
 // unpackSettings gives an older release the file of its own archive: it refuses newer settings.
@@ -134,7 +134,7 @@ var (
 
 	// inUse is a service with one counted use, and a backup of that.
 	inUse   = all(on('a'), install(today), firstLicense, use, sudo("muster backup "+tuesday))
-	restore = asPrinted("OPERATING", "### Restore\n")
+	restore = asPrinted("operate/backup", "## Restore\n")
 )
 
 const tuesday = "/backups/muster-tuesday.tar.zst"
@@ -150,7 +150,7 @@ var use = withoutSudo(`HOME=$(mktemp -d) muster use 1 --key key`)
 
 // nightlyBackup runs the manual's line for cron.
 func nightlyBackup(s *scene) error {
-	_, line, _ := strings.Cut(s.blockAfter("OPERATING", "/etc/cron.d/muster"), " root ")
+	_, line, _ := strings.Cut(s.blockAfter("operate/backup", "/etc/cron.d/muster"), " root ")
 	return sudo("rm -f /backups/muster-2*\n" + strings.ReplaceAll(line, `\%`, "%"))(s)
 }
 
@@ -158,7 +158,7 @@ func nightlyBackup(s *scene) error {
 func countsOn(before int) step {
 	restored := `cd $(mktemp -d); muster restore /backups/muster-2*`
 	return all(use, eventually(all(nightlyBackup, prints(restored, fmt.Sprintf(`1001/app +\d+ +%d `, before+1)))),
-		asPrinted("OPERATING", "Back up while the server runs"))
+		asPrinted("operate/backup", "Back up while the server runs"))
 }
 
 func setting(line string) step { return sudo("echo '" + line + "' >>/etc/muster/muster.yaml") }
@@ -191,7 +191,7 @@ func runAsTold(begin string) step {
 // join makes a host a node of the first host's cluster.
 func join(letter byte, flags string) step {
 	return all(on('a'), keep("INVITATION", `\S+$`, "muster cluster invite 2>/dev/null"), on(letter),
-		asPrinted("guides/cluster", "replace the empty server", "INVITATION", "INVITATION "+flags), on('a'))
+		asPrinted("operate/high-availability", "replace the empty server", "INVITATION", "INVITATION "+flags), on('a'))
 }
 
 func clusterSays(expression string) step {
@@ -207,7 +207,7 @@ var (
 
 // recoverOn continues with one node.
 func recoverOn(letter byte) step {
-	return all(on(letter), asPrinted("guides/cluster", "## Recover a cluster", "license-c", "license-"+string(letter)),
+	return all(on(letter), asPrinted("operate/high-availability", "## Recover a cluster", "license-c", "license-"+string(letter)),
 		clusterSays("node license-. serves devices"))
 }
 

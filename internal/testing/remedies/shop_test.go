@@ -10,7 +10,7 @@ import (
 	"muster/internal/testing/proof"
 )
 
-// TestSellingOnline runs docs/guides/selling-online.md, with the built packages and a real Caddy. The tests themselves
+// TestSellingOnline runs docs/sell/selling-online.md, with the built packages and a real Caddy. The tests themselves
 // are in testdata/shop, since the buyer's program and the receiver are in Python.
 func TestSellingOnline(t *testing.T) {
 	proof.Long(t)

@@ -131,13 +131,13 @@ func (r row) manualLine(t *testing.T) string {
 	} else if r.code == protocol.OK {
 		name = "busy"
 	}
-	tables := readPage(t, "reference/errors") + readPage(t, "OPERATING")
+	tables := readPage(t, "reference/errors") + readPage(t, "reference/prometheus-alerts")
 	line := regexp.MustCompile(`(?m)^\| ` + name + `.*`).FindString(tables)
-	guide := regexp.MustCompile(`muster help ([a-z-]+)`).FindStringSubmatch(line)
+	guide := regexp.MustCompile(`\]\(\.\./(operate/[a-z-]+)`).FindStringSubmatch(line)
 	if guide == nil {
 		return line
 	}
-	return line + readPage(t, "guides/"+guide[1])
+	return line + readPage(t, guide[1])
 }
 
 func readPage(t *testing.T, name string) string {

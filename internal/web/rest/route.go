@@ -146,7 +146,7 @@ func methodNotAllowed(path string, allowed []string) Handler {
 
 func noSuchRoute(r *http.Request) error {
 	return web.Refuse(http.StatusNotFound, "not-found",
-		"there is nothing at %q; the API begins at /api/v1/, see docs/API.md", r.URL.Path)
+		"there is nothing at %q; the API begins at /api/v1/, see docs/operate/api.md", r.URL.Path)
 }
 
 // Handler answers the requests of a route, and knows the types of their bodies. [JSON], [Gives],

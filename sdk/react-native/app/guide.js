@@ -1,4 +1,4 @@
-// The program of docs/sdk/react-native.md, for engines_test.go. A line is a command with words; the answer is what
+// The program of docs/develop/react-native.md, for engines_test.go. A line is a command with words; the answer is what
 // it returns, or its error.
 
 import { onCode, startLicense } from "../../../examples/react-native/license.js";

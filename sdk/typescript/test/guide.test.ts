@@ -1,4 +1,4 @@
-// Does what docs/sdk/typescript.md says, line by line, in an empty directory; then uses the page and the service.
+// Does what docs/develop/typescript.md says, line by line, in an empty directory; then uses the page and the service.
 
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { readFileSync, symlinkSync } from "node:fs";
@@ -42,7 +42,7 @@ test("the guide for pages and services", async () => {
   const here = (text: string) => Object.entries(places).reduce((t, [from, to]) => t.replaceAll(from, to), text);
   const options = { cwd: server.home, env: { ...process.env, PATH: `${BIN}:${process.env["PATH"]}`, PORT: `${service}`, PYTHONUNBUFFERED: "1" } };
 
-  for (const [command, printed] of commands(readFileSync(join(ROOT, "docs/sdk/typescript.md"), "utf8"))) {
+  for (const [command, printed] of commands(readFileSync(join(ROOT, "docs/develop/typescript.md"), "utf8"))) {
     if (command.includes("typescript ci")) continue; // that is how this test came to run
     if (/http\.server|node service/.test(command)) {
       const child = spawn("sh", ["-c", `exec ${here(command).replace(/^(\w+=\S.*?\)) /, "env $1 ")}`], options);

@@ -1,4 +1,4 @@
-// The component of docs/sdk/typescript.md with React in Chromium, against the real server.
+// The component of docs/develop/typescript.md with React in Chromium, against the real server.
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -37,7 +37,7 @@ function bundle(): string {
 }
 
 test("the guide shows the example", () => {
-  expect(readFileSync(join(ROOT, "docs/sdk/typescript.md"), "utf8")).toContain(readFileSync(COMPONENT, "utf8"));
+  expect(readFileSync(join(ROOT, "docs/develop/typescript.md"), "utf8")).toContain(readFileSync(COMPONENT, "utf8"));
 });
 
 test.skipIf(!chromiumPath())("a component follows the start, the counts and the end of a license", async (context) => {

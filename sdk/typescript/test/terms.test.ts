@@ -122,7 +122,7 @@ test("the QR code as text has the modules of the image", () => {
 
 test.skipIf(!chromiumPath())("the page of the guide shows its code, and works with a device license", async () => {
   const licenseKey = await server.ask("item page Reader scan 100");
-  const guide = readFileSync(join(ROOT, "docs/sdk/typescript.md"), "utf8");
+  const guide = readFileSync(join(ROOT, "docs/develop/typescript.md"), "utf8");
   const program = /## Without a server.*?```js\n(.*?)```/s.exec(guide)![1]!
     .replace("@muster/client/qr", "/qr.min.js").replace("@muster/client", "/muster.min.js");
   const [port, browser] = [await freePort(), new Chromium()];

@@ -96,10 +96,10 @@ confirm_import() {
 # The archive's Dockerfile needs no stand-in.
 first_start() {
   cd archive
-  follow < <(printed INSTALL.md 'In a container')
+  follow < <(printed install/containers.md 'One server with Docker')
   sign_license licenses/acme.lic
-  confirm_import ~/screen | script -qefc "$(printed INSTALL.md 'In a container' 2 | head -n 1)" ~/screen
-  eval "$(printed INSTALL.md 'In a container' 2 | tail -n 1)" >~/key
+  confirm_import ~/screen | script -qefc "$(printed install/containers.md 'One server with Docker' 2 | head -n 1)" ~/screen
+  eval "$(printed install/containers.md 'One server with Docker' 2 | tail -n 1)" >~/key
   says 'passed +udp' pc muster check ~/key --timeout 60s
   use 7
   counted 7
@@ -111,19 +111,19 @@ first_start() {
 
 back_up() {
   cd archive/deploy/docker
-  follow < <(printed INSTALL.md 'Back up a container')
+  follow < <(printed operate/backup.md 'Back up a container')
   sha256sum backups/* >~/sums
   says '^600$' stat -c %a backups/*
   use 5
   docker compose stop
   says '^0$' docker inspect -f '{{.State.ExitCode}}' muster-server-muster-1
-  printed INSTALL.md 'Back up a container' | refused bash -e
-  printed INSTALL.md 'Back up a container' | tail -n 1 | follow
+  printed operate/backup.md 'Back up a container' | refused bash -e
+  printed operate/backup.md 'Back up a container' | tail -n 1 | follow
   sha256sum -c ~/sums
   says 'all of it is intact' docker compose run --rm muster verify /data
 }
 
-restore() { follow < <(printed INSTALL.md 'Restore a container' | sed "s|backups/FILE|$1|"); }
+restore() { follow < <(printed operate/backup.md 'Restore a container' | sed "s|backups/FILE|$1|"); }
 
 restore_first() {
   cd archive/deploy/docker
@@ -140,7 +140,7 @@ upgrade() {
   stand_in_for_go archive/muster archive/muster-vendor
   cp archive/deploy/docker/.env clone/deploy/docker/
   cd clone/deploy/docker
-  printed INSTALL.md 'In a container' | tail -n 1 | follow
+  printed install/containers.md 'One server with Docker' | tail -n 1 | follow
   [ "$(docker inspect -f '{{.Image}}' muster-server-muster-1)" != "$before" ] || fail "the old image still runs"
   counted 107
   healthy
@@ -169,7 +169,7 @@ dashboards() {
   stand_in "$(image_of grafana/grafana)" grafana 'ENTRYPOINT ["busybox"]' 'STOPSIGNAL SIGKILL'
   cd clone/deploy/docker
   says 'write GRAFANA_PASSWORD' refused docker compose run --rm grafana
-  printed METRICS.md 'Dashboards with Compose' | follow
+  printed install/containers.md 'Dashboards with Compose' | follow
   eventually scraped 8
   prometheus_says http://prometheus:9090/api/v1/rules MusterDown >/dev/null
   says 'started with .*overview.json .*dashboards/muster.yaml .*datasources/muster.yaml' docker compose logs grafana
@@ -279,7 +279,7 @@ cluster_is_whole() { inside cluster status | grep 'one more node may fail'; }
 
 cluster() {
   local service=muster-1 lines
-  lines=$(printed guides/containers.md Compose | sed "s/FINGERPRINT/$(fingerprint)/; /reset-admin/d")
+  lines=$(printed install/containers.md Compose | sed "s/FINGERPRINT/$(fingerprint)/; /reset-admin/d")
   cd archive
   follow <<<"$lines"
   eventually cluster_is_whole
@@ -304,14 +304,14 @@ shop() {
   local host_backup vendor_backup
   cd archive/deploy/shop
   sed "s/^PASSPHRASE=.*/PASSPHRASE='a passphrase of a test'/" env.example >.env
-  printed guides/selling-online.md 'With Compose' | head -n 2 | sed 's/ caddy$//' | sudo -E bash -ex
+  printed reference/containers.md 'Sell online with Compose' | head -n 2 | sed 's/ caddy$//' | sudo -E bash -ex
   docker compose exec -T host muster token create --name vendor --scope write | vendor host add host1 --address http://127.0.0.1:48080
   vendor customer set 1001 --name Earlier
   host_backup=$(docker compose exec -T host muster backups now | grep -o 'muster-.*zst')
   vendor_backup=$(vendor backups now | grep -oE '[^ ]+\.db')
   vendor customer set 1002 --name Later
   sudo cp /srv/muster-vendor/muster-vendor-data/secrets.key .
-  printed guides/selling-online.md 'With Compose' 2 |
+  printed reference/containers.md 'Sell online with Compose' 2 |
     sed "s/HOST-BACKUP.tar.zst/$host_backup/; s/VENDOR-BACKUP.db/$vendor_backup/; s/up --wait .*/up --wait vendor host/" >restore.sh
   sudo -E bash -ex restore.sh
   says Earlier vendor customer list

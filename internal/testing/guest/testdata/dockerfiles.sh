@@ -15,7 +15,7 @@ git ls-files -z go.mod go.sum LICENSE.txt .dockerignore deploy | xargs -0 cp --p
 
 git archive $released | tar -x -C "$work/sources"
 go build -C "$work/sources" -o "$work/files/released/built/" ./cmd/muster
-git archive $released go.mod go.sum LICENSE.txt deploy docs/INSTALL.md | tar -x -C "$work/files/released"
+git archive $released go.mod go.sum LICENSE.txt deploy docs | tar -x -C "$work/files/released"
 
 prometheus=$(command -v prometheus)
 # shellcheck disable=SC2046 # one argument for each library

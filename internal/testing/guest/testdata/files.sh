@@ -20,5 +20,5 @@ package "$work/released" released
 package . today
 go build -o "$work/" ./cmd/muster-vendor
 internal/testing/remedies/testdata/shop/files.sh "$work/shop"
-tar -cf "$archive" docs/*.md deploy/muster-vendor.service -C internal/testing/guest/testdata procedures.sh steps.sh \
+tar -cf "$archive" docs/{operate,sell} deploy/muster-vendor.service -C internal/testing/guest/testdata procedures.sh steps.sh \
   -C "$work" released.deb today.deb muster-vendor shop

@@ -57,7 +57,7 @@ upgrade() {
 }
 
 install_vendor() {
-  block ACTIVATION.md 'Install it' | sed "s/systemd-ask-password -n/printf 'the passphrase of a test'/" | as_root
+  block sell/activation-server.md 'Install it' | sed "s/systemd-ask-password -n/printf 'the passphrase of a test'/" | as_root
   vendor_is_ready
 }
 
@@ -94,9 +94,9 @@ terminate_and_await() {
 
 restore_vendor() {
   sudo muster-vendor customer set 1001 --name Earlier
-  block ACTIVATION.md 'Back up the activation server' | as_root
+  block operate/backup.md 'Back up the activation server' | as_root
   sudo muster-vendor customer set 1002 --name Later
-  block ACTIVATION.md 'Restore the activation server' | as_root
+  block operate/backup.md 'Restore the activation server' | as_root
   says Earlier sudo muster-vendor customer list
   refused grep Later output
   vendor_is_ready
@@ -105,7 +105,7 @@ restore_vendor() {
 }
 
 restore_in_place() {
-  block OPERATING.md 'Restore$' | as_root
+  block operate/backup.md 'Restore$' | as_root
   cp uses-tuesday uses
   count_and_back_up
 }
@@ -117,7 +117,7 @@ restore_onto_disk() {
   sudo cp -a /var/lib/muster/. /mnt
   sudo umount /mnt
   sudo mount $spare_disk /var/lib/muster
-  block OPERATING.md 'Restore$' | as_root
+  block operate/backup.md 'Restore$' | as_root
   cp uses-tuesday uses
   count_and_back_up
   return_to_system_disk
@@ -133,7 +133,7 @@ move_data() {
   sudo mke2fs -qF -t ext4 $spare_disk
   echo "$spare_disk /srv ext4 defaults 0 0" | sudo tee -a /etc/fstab
   sudo mount /srv
-  block OPERATING.md 'Move the data directory' | as_root
+  block operate/settings.md 'Move the data directory' | as_root
   count_and_back_up
 }
 

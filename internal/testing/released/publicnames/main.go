@@ -19,7 +19,7 @@ import (
 
 const listPath = "internal/testing/released/publicnames/names.txt"
 
-// public are the packages that docs/sdk/go.md promises to keep.
+// public are the packages that docs/develop/go.md promises to keep.
 var public = []string{".", "./client", "./client/spool", "./client/deviceqr", "./license"}
 
 func main() {

@@ -50,7 +50,7 @@ def eventually(check):
 
 def commands(words):
     """The commands in the first block of code behind some words of the page."""
-    block = (HERE / "selling-online.md").read_text().split(words, 1)[1].split("```")[1]
+    block = (HERE / "manual.md").read_text().split(words, 1)[1].split("```")[1]
     return block.split("\n# ")[1:]
 
 
@@ -153,7 +153,7 @@ class Shop:
 class ComposedShop(Shop):
     folder = HERE / "deploy/shop"
     caddyfile = folder / "Caddyfile"
-    setup, restoring = "## With Compose", "To restore from these folders"
+    setup, restoring = "## Sell online with Compose", "To restore from these folders"
     backups, secrets = "/srv/muster*/backups", "/srv/muster-vendor/muster-vendor-data/secrets.key"
 
     def __init__(self):

@@ -14,4 +14,5 @@ pip download --dest "$out/wheels" --requirement examples/stripe/requirements.txt
 pip install --target "$out/libraries" --requirement examples/stripe/requirements.txt ./sdk/python pytest==9.2.0 aiosmtpd==1.4.6
 rm -r "$out/venv" "$out"/*.rpm
 cp -r --parents deploy/{Dockerfile,shop} examples/stripe "$out/"
-cp docs/guides/selling-online.md "$(command -v docker-compose)" "$out/"
+cp "$(command -v docker-compose)" "$out/"
+cat docs/{sell/selling-online,operate/backup,reference/containers}.md >"$out/manual.md"

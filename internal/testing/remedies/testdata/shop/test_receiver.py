@@ -133,7 +133,7 @@ def test_refused_order_succeeds_after_the_advice(shop):
         assert answer.status_code == 503 and words in answer.text
 
     refused('no template "basik"')
-    assert "several articles" in undelivered(shop) and 'no template "basik"' in undelivered(shop)
+    assert "several templates" in undelivered(shop) and 'no template "basik"' in undelivered(shop)
     assert plan["id"] in shop.run("muster-vendor status")
     shop.mailed("you@example.com", plan["id"] + " is paid, but not delivered")
     second["muster_article"] = "none"
@@ -299,7 +299,7 @@ def test_start_keeps_the_changes_of_the_staff(shop):
 def test_page_names_the_events(shop):
     source = Path("/opt/muster-stripe/orders.py").read_text()
     events = re.findall(r'"([a-z_.]+)",', source.split("EVENTS = [")[1].split("]")[0])
-    assert (HERE / "selling-online.md").read_text().split("these events:")[1].split("```")[1].split() == events
+    assert (HERE / "manual.md").read_text().split("these events:")[1].split("```")[1].split() == events
 
 
 def test_scripts_run_again(shop):
