@@ -232,7 +232,7 @@ func (c *Core) seatDevice(d *Decision, p *catalog.Project, m match, row uint32, 
 	e.apply(c)
 	c.shares.touch(c.shares.items[m.item.Ordinal])
 	c.tally.add(p.Ordinal, protocol.OK)
-	if !c.counting.dayFull {
+	if !c.counting.dayFull || m.loan.until() != 0 { // a loan also takes later days, and is not booked again
 		c.bookHeld(&d.Request.UUID, m.item)
 	}
 	c.raisePeaks(m.item, uint32(st.project))

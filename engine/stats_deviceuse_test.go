@@ -184,3 +184,19 @@ func TestSeatTimeWithoutInstancesSurvivesTheUpgrade(t *testing.T) { // [STAT-5]
 	b.recover()
 	equal(t, "after the upgrade", d.useToday(1).HeldSeconds, 50+8*10)
 }
+
+func TestSeatBorrowedOnAFullDayCountsOnLaterDays(t *testing.T) { // [STAT-6]
+	b := newBed(t)
+	b.core.uses.limits[servedGroup] = 2
+	p := b.imported("1", []string{"ChargeWay", "server", "Quota", "10", "Borrow", "14d"})
+	d := b.device(p)
+	d.granted(want("DBR"))
+	b.device(p).granted(want("DBR"))
+	b.tick(time.Minute)
+	d.granted(b.borrowing(want("DBR"), 14*aDay))
+	b.tick(13 * aDay)
+	list, _ := b.core.DeviceUses(DayPeriod(b.core.day()-1), &d.uuid, 0)
+	if len(list) != 1 || list[0].HeldSeconds != uint64(aDay.Seconds()) {
+		t.Errorf("the day before has %+v, want the seat held all day", list)
+	}
+}

@@ -27,9 +27,8 @@ var (
 		"customer id, organization id, account number, Kundennummer, Kundennr, Kdnr, Debitor, numéro client, " +
 		"n° client, code client, número de cliente, código cliente, codice cliente, klantnummer, 顧客番号, " +
 		"顧客コード, 客户编号")}
-	mailField = input.Field{Name: "contacts", Label: "Email addresses", List: true, Titles: titles("email, " +
-		"email address, mail, mail address, mail addresses, " +
-		"customer email, buyer email, billing email, contact email, " +
+	mailField = input.Field{Name: "contacts", Label: "Mail addresses", List: true, Titles: titles("email, " +
+		"email address, mail, mail address, customer email, buyer email, billing email, contact email, " +
 		"E-Mail-Adresse, Mailadresse, courriel, adresse e-mail, correo, correo electrónico, " +
 		"e-mailadres, メール, メールアドレス, 邮箱, 电子邮件, email billing")}
 	noteField = input.Field{Name: "note", Label: "Note", Titles: titles("notes, comment, comments, remarks, Notiz, " +
@@ -50,13 +49,13 @@ var OrderFields = []input.Field{
 	numberField,
 	{Name: "customer", Label: "Customer name", Titles: companyTitles},
 	mailField,
-	{Name: "template", Label: "Template", Titles: titles("article, Artikel, artículo, articolo, artigo, SKU, " +
-		"商品名, 商品, lineitem sku")},
+	{Name: "template", Label: "Article", Titles: titles("Artikel, artículo, articolo, artigo, SKU, 商品名, 商品, " +
+		"lineitem sku")},
 	{Name: "quota", Label: "Quota", Titles: titles("seats")},
-	{Name: "first day", Label: "Valid from", Titles: titles("start, start date, valid from, starts, " +
+	{Name: "first day", Label: "First day", Titles: titles("start, start date, valid from, starts, " +
 		"starts at, starts on, begin date, effective date, Beginn, gültig ab, " +
 		"début, date de début, inicio, inizio, startdatum, 開始日, 开始日期")},
-	{Name: "last day", Label: "Valid until", Titles: titles("end, end date, expiry, valid until, expiry date, " +
+	{Name: "last day", Label: "Last day", Titles: titles("end, end date, expiry, valid until, expiry date, " +
 		"expiration, expiration date, expires, expires at, expires on, ends, ends at, ends on, valid to, " +
 		"valid through, Ende, Enddatum, Ablaufdatum, gültig bis, date d'expiration, " +
 		"Ablauf, fin, date de fin, vencimiento, scadenza, einddatum, 終了日, 有効期限, 结束日期")},
@@ -65,7 +64,7 @@ var OrderFields = []input.Field{
 	{Name: "license", Label: "License number", Titles: titles("license id, Lizenznummer, Lizenznr")},
 	noteField,
 	{Name: ForColumn, Label: "For devices"},
-	{Name: articlesField, Label: "Number of copies", Titles: titles("number of articles, lineitem quantity")},
+	{Name: articlesField, Label: "Article count", Titles: titles("number of articles, lineitem quantity")},
 	{Name: QuantityField, Label: "Quantity", Titles: titles("qty, Menge, Anzahl, quantité, cantidad, quantità, " +
 		"quantidade, aantal, 数量")},
 	{Name: orderDayField, Label: "Order date", Titles: titles("purchase date, Bestelldatum, Kaufdatum")},
@@ -76,7 +75,7 @@ var OrderFields = []input.Field{
 
 // Fields of the tables that shops export.
 const (
-	// QuantityField can be a quota or a number of copies.
+	// QuantityField can be a quota or a number of articles.
 	QuantityField = "quantity"
 	articlesField = "article count"
 	orderDayField = "order date"
