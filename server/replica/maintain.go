@@ -102,7 +102,8 @@ func (r *Replica) maintainLeader(ctx context.Context, ask bool) error {
 
 // advancePurges makes an entry for the nodes that have learned of an erasure later than this one.
 func (r *Replica) advancePurges(infos map[uint64]nodeInfo) error {
-	if !slices.ContainsFunc(slices.Collect(maps.Values(infos)), func(i nodeInfo) bool { return i.Purging }) {
+	waits := func(i nodeInfo) bool { return i.Purging && !i.Diverged } // a diverged node gets no entries
+	if !slices.ContainsFunc(slices.Collect(maps.Values(infos)), waits) {
 		return nil
 	}
 	return r.edit(func(c *engine.Core) error {

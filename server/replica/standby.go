@@ -88,7 +88,7 @@ func (r *Replica) promotion(ctx context.Context) (cost string, over time.Duratio
 		return "", 0, errors.New(over.String())
 	}
 	if !isPair {
-		return "", 0, errors.New("only the standby of a main can be promoted; with more nodes, a majority goes on by itself, and \"muster cluster recover\" is for when there is none any more")
+		return "", 0, errors.New("only the standby of a main can be promoted; with more nodes, a majority continues automatically, and \"muster cluster recover\" is for when there is none any more")
 	}
 	info, gone := isGone(ctx, r.to(cluster.Peer{ID: other.ID, Address: other.Address, Key: other.Key}))
 	if info.Diverged {
