@@ -27,10 +27,10 @@ var (
 		"customer id, organization id, account number, Kundennummer, Kundennr, Kdnr, Debitor, numéro client, " +
 		"n° client, code client, número de cliente, código cliente, codice cliente, klantnummer, 顧客番号, " +
 		"顧客コード, 客户编号")}
-	mailField = input.Field{Name: "contacts", Label: "Mail addresses", List: true, Titles: titles("email, " +
+	mailField = input.Field{Name: "contacts", Label: "Email", List: true, Titles: titles("email, " +
 		"email address, mail, mail address, customer email, buyer email, billing email, contact email, " +
 		"E-Mail-Adresse, Mailadresse, courriel, adresse e-mail, correo, correo electrónico, " +
-		"e-mailadres, メール, メールアドレス, 邮箱, 电子邮件, email billing")}
+		"e-mailadres, メール, メールアドレス, 邮箱, 电子邮件, email billing, mail addresses")}
 	noteField = input.Field{Name: "note", Label: "Note", Titles: titles("notes, comment, comments, remarks, Notiz, " +
 		"Notizen, Bemerkung, Bemerkungen, Kommentar, remarque, commentaire, nota, notas, observaciones, opmerking, " +
 		"備考, 备注")}
@@ -49,13 +49,13 @@ var OrderFields = []input.Field{
 	numberField,
 	{Name: "customer", Label: "Customer name", Titles: companyTitles},
 	mailField,
-	{Name: "template", Label: "Article", Titles: titles("Artikel, artículo, articolo, artigo, SKU, 商品名, 商品, " +
-		"lineitem sku")},
+	{Name: "template", Label: "Template", Titles: titles("Artikel, artículo, articolo, artigo, SKU, 商品名, 商品, " +
+		"lineitem sku, article")},
 	{Name: "quota", Label: "Quota", Titles: titles("seats")},
-	{Name: "first day", Label: "First day", Titles: titles("start, start date, valid from, starts, " +
+	{Name: "first day", Label: "Valid from", Titles: titles("start, start date, valid from, starts, " +
 		"starts at, starts on, begin date, effective date, Beginn, gültig ab, " +
 		"début, date de début, inicio, inizio, startdatum, 開始日, 开始日期")},
-	{Name: "last day", Label: "Last day", Titles: titles("end, end date, expiry, valid until, expiry date, " +
+	{Name: "last day", Label: "Valid until", Titles: titles("end, end date, expiry, valid until, expiry date, " +
 		"expiration, expiration date, expires, expires at, expires on, ends, ends at, ends on, valid to, " +
 		"valid through, Ende, Enddatum, Ablaufdatum, gültig bis, date d'expiration, " +
 		"Ablauf, fin, date de fin, vencimiento, scadenza, einddatum, 終了日, 有効期限, 结束日期")},

@@ -76,7 +76,7 @@ func (p *Plan) doubtOfUnused(kind *Kind, c input.Column) string {
 			if f.Name == "quota" {
 				return fmt.Sprintf("may have the quantity; if so, call it %q or %q", f.Name, articlesField)
 			}
-			return fmt.Sprintf("may have the %s; if so, call it %q", strings.ToLower(f.Label), title)
+			return fmt.Sprintf("may have the %s; if so, call it %q", f.Name, title)
 		}
 	}
 	return ""

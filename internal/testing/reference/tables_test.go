@@ -46,7 +46,7 @@ var columnMeanings = map[string]string{
 	"license":       "the id of the license; default: a new one",
 	"for":           "`devices` or `hosted`; default: as the template says",
 	"article count": "multiplies each quota of the template",
-	"quantity":      "is read as the quota; refused if a number of copies would sell something else",
+	"quantity":      "is read as the quota; refused if an article count would sell something else",
 	"order date":    "the first day, if it is in the past and the row has no first or last day",
 	"status":        "such as `paid`, `unpaid` or `refunded`; only paid rows are sold",
 	"refunded":      "`yes` or `no`; refunded rows are not sold",
