@@ -224,13 +224,11 @@ func isOn(c *cobra.Command, flag string) bool { return c.Flag(flag).Value.String
 // show prints the answer in the form that was asked for.
 func (v *verb) show(c *cobra.Command, a *connection, client *remote.Client) error {
 	switch {
-	case a.json && v.text:
-		return cli.Print(c, cli.Fields{"text": string(client.Raw)}, "")
-	case a.json:
-		return cli.PrintAnswer(c, client.Raw)
-	case v.text:
+	case v.text: // also with --json: scripts give it to every command, and save this output as a file
 		_, err := c.OutOrStdout().Write(client.Raw)
 		return err
+	case a.json:
+		return cli.PrintAnswer(c, client.Raw)
 	case v.portalPath != "":
 		return printField(c, client.Base+"/", v.portalPath, client.Raw)
 	case v.alone != "" && isOn(c, v.alone+"-only"):

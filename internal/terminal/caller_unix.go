@@ -33,6 +33,9 @@ func callerAt(terminal *os.File) Caller {
 		}
 		pid, started = started.parent, parent
 	}
+	if session, _ := unix.Getsid(pid); session == pid { // no shell is above it, as under "ssh -t" or "docker exec -t"
+		return Unknown
+	}
 	if started.foreground == pid {
 		return Person
 	}

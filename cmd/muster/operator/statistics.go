@@ -221,9 +221,6 @@ func (a *connection) statementCommands() *cobra.Command {
 		if err := s.call(http.MethodPost, remote.Path("statement-preview")+remote.Query(s.cmd.Flags(), "vendor"), nil, nil); err != nil {
 			return err
 		}
-		if s.json {
-			return cli.Print(s.cmd, cli.Fields{"text": string(s.Raw)}, "")
-		}
 		_, err := s.out.Write(s.Raw)
 		return err
 	})

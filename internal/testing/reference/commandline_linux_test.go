@@ -55,15 +55,31 @@ func TestOutputFitsTerminalsAndPrograms(t *testing.T) {
 		checkFits(t, line, d.typed(line, ""))
 	}
 	lines = append(lines, "muster backup b2", "muster restore b --data copy2", "muster device try Team", "muster use --key Scans.key",
-		"muster statement export s --vendor Acme", "muster token revoke 1", "muster project delete Spare", "muster statement preview --vendor Acme",
-		"muster-vendor backup v.db", "muster-vendor restore v.db --data vendor-copy", "muster-vendor signer key", "muster-vendor token revoke 1")
+		"muster statement export s --vendor Acme", "muster token revoke 1", "muster project delete Spare",
+		"muster-vendor backup v.db", "muster-vendor restore v.db --data vendor-copy", "muster-vendor token revoke 1")
 	for _, line := range lines {
 		if out := d.must(line + " --json"); !json.Valid([]byte(out)) {
 			t.Errorf("%s --json prints %q", line, out)
 		}
 	}
+	for _, line := range []string{"muster statement preview --vendor Acme", "muster-vendor signer key"} {
+		if out := d.must(line + " --json"); json.Valid([]byte(out)) {
+			t.Errorf("%s --json prints %q, want the file as in 1.2", line, out)
+		}
+	}
 	if out := d.must("muster statistics --format json"); !json.Valid([]byte(out)) {
 		t.Errorf("--format json prints %q", out)
+	}
+}
+
+// With "ssh -t" or "docker exec -t", the command leads its session, and may have no person at its terminal.
+func TestOwnTerminalGetsNoNewQuestion(t *testing.T) {
+	d := newDesk(t)
+	if screen := d.typed("exec muster project delete Spare", "n"); strings.Contains(screen, asked) {
+		t.Errorf("it asks:\n%s", screen)
+	}
+	if strings.Contains(d.must("muster project list"), "Spare") {
+		t.Error("the project is still there")
 	}
 }
 
