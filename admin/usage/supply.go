@@ -100,14 +100,14 @@ func (r *Reader) outlook(s *catalog.Supply) *outlook {
 
 // pace is the daily use on which a forecast of some items with one charge way is based, until yesterday.
 func pace(pasts ...*itemPast) (daily []uint64) {
+	if len(pasts) > 0 && pasts[0].item.ChargeWay.Metered() {
+		daily, _ = dailyNeed(pasts, false)
+		return daily
+	}
 	for _, p := range pasts {
-		switch {
-		case p.item.ChargeWay.Metered():
-			daily, _ = dailyNeed(pasts, false)
-			return daily
-		case p.item.ChargeWay.BySlot():
+		if p.item.ChargeWay.BySlot() {
 			daily = addAligned(daily, p.overuse)
-		default:
+		} else {
 			daily = addAligned(daily, p.daily(seatHistoryDays))
 		}
 	}

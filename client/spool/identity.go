@@ -256,7 +256,7 @@ func (o *StartOptions) startOnSeat(home *Options) (*Spool, error) {
 		return nil, err
 	}
 	g := s.Grant()
-	if g == nil || !shortSeat(g.ChargeWay) {
+	if g == nil || !g.ChargeWay.Leased() {
 		return s, nil
 	}
 	c, drop = claims.takeClaim(g.ChargeWay, nil)

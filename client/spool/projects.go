@@ -113,7 +113,7 @@ func (o *Options) seatWorth() int64 {
 		granted = true
 		ours := o.knows(k.Servers) && k.State.Use != nil && k.State.Use.Product == o.Use.Product &&
 			strings.HasPrefix(g.Project, o.key().OrganizationID+"-")
-		if ours && shortSeat(g.ChargeWay) {
+		if ours && g.ChargeWay.Leased() {
 			worth = max(worth, g.ActiveUntil)
 		} else if ours && g.ChargeWay.Period() > 0 {
 			worth = max(worth, g.ActiveUntil+longTerm)
@@ -124,8 +124,6 @@ func (o *Options) seatWorth() int64 {
 	}
 	return worth
 }
-
-func shortSeat(way license.ChargeWay) bool { return way.Leased() }
 
 // heldSeats finds the short seats that the directory and its twins hold now, by their numbers. It is nil if the
 // directory has another grant, which may be this application's.
@@ -140,7 +138,7 @@ func (o *Options) heldSeats() map[int]license.ChargeWay {
 				if g == nil || g.ActiveUntil <= time.Now().Unix() || part.endings().of(part, state.Use, state.Grant) != nil {
 					continue
 				}
-				if shortSeat(g.ChargeWay) {
+				if g.ChargeWay.Leased() {
 					held[seat] = g.ChargeWay
 				} else if path == o.Dir {
 					return nil
