@@ -72,7 +72,7 @@ func TestStaffFinds(t *testing.T) {
 		"search?q=signing":      `href="signer"`,
 		"search?q=barcode":      `href="catalog#products-title"`,
 		"search?q=hosting":      `href="help/sell/hosting`,
-		"help":                  `<h2 id="for-vendors">`,
+		"help":                  `<h2 id="sell">`,
 		"help?search=shop":      `href="help/sell/shops#`,
 		"help/ACTIVATION":       `class="card-body manual"`,
 		"usage?fit=outgrows":    `quota=` + quota + `#change-title`,

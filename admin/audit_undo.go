@@ -110,7 +110,7 @@ func (a *undoAPI) leftAs(e *chain.Entry) (state string, err error) {
 	decode(e.After, &left)
 	for _, field := range fieldsOf(e) {
 		if !bytes.Equal(is[field], left[field]) {
-			return "", web.Refuse(http.StatusConflict, "changed-meanwhile", "the field %s of %s is not any more as entry %d left it: make the change manually", field, e.Target, e.Number)
+			return "", web.Refuse(http.StatusConflict, "changed-meanwhile", "the field %s of %s has changed since entry %d: make the change manually", field, e.Target, e.Number)
 		}
 	}
 	return projectTag(p), nil

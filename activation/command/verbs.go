@@ -44,7 +44,7 @@ var groups = []group{
 				{"edition", "editions", list, "edition (repeatable; none: any)"},
 			}},
 		{use: "remove CODE", short: "Remove a product", method: "DELETE", path: "products/%s",
-			asks: about("Remove the product %s? Its licenses go on.")},
+			asks: about("Remove the product %s? Its licenses keep working.")},
 	}},
 	{"template", "Manage license templates", []verb{
 		{use: "list", short: "List the templates",
@@ -87,7 +87,7 @@ var groups = []group{
 			method: "DELETE", path: "customers/%s", asks: aboutCustomer("Remove the customer %s?")},
 		{use: "erase ORGANIZATION", short: "Permanently erase name, addresses, notes and device names; licenses keep working",
 			method: "POST", path: "customers/%s/erasure", table: printErasure,
-			asks: aboutCustomer("Erase %s for good? This can't be undone. " +
+			asks: aboutCustomer("Erase %s permanently? This can't be undone. " +
 				"The customer gets no more emails, not even for a lost code.")},
 		{use: "erasure ORGANIZATION", short: "Show whether the hosts have finished an erasure",
 			method: "GET", path: "customers/%s/erasure", table: printErasure},

@@ -9,7 +9,7 @@ import (
 )
 
 // ErrCannotErase means that the host is too old for erasures.
-var ErrCannotErase = errors.New("it runs muster 1.0, which can't erase; upgrade it, and the erasure goes on by itself")
+var ErrCannotErase = errors.New("it runs muster 1.0, which can't erase; upgrade it, and the erasure continues automatically")
 
 // erasuresPath is answered by each node for its own files.
 const erasuresPath = "erasures"

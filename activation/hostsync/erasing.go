@@ -89,7 +89,7 @@ func (r *erasureRound) note(e sale.HostErasure, entry uint64, finished bool, fai
 	next := e
 	next.Entry, next.Error = entry, ""
 	if errors.Is(failure, hosts.ErrAway) {
-		next.Error = "it can't be used now (" + AwayCause(failure) + "), and goes on by itself when it is back"
+		next.Error = "it can't be used now (" + AwayCause(failure) + "), and continues automatically when it is back"
 	} else if failure != nil {
 		next.Error = failure.Error()
 	}

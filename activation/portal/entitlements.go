@@ -231,7 +231,7 @@ func (x *pageRequest) addSale(a *api.Amendment, before *api.Entitlement) (err er
 		return err
 	}
 	if a.Months != 0 && a.LastDay != "" {
-		return invalidField("months", "Give a last day or months, not both.")
+		return invalidField("months", "Enter a date or a number of months, not both.")
 	}
 	a.Articles, err = x.Whole("articles")
 	return err

@@ -15,7 +15,7 @@ import (
 type Amendment struct {
 	// Template is another template, whose terms the license gets. Its code, its devices and the paid time stay.
 	Template string    `json:"template,omitempty"`
-	Articles int       `json:"articles,omitempty"` // the number of copies; each of its quotas counts so many times
+	Articles int       `json:"articles,omitempty"` // the number of copies; it multiplies each quota of the template
 	Canceled *bool     `json:"canceled,omitempty"` // true lets a recurring license end with its paid day
 	Contacts *[]string `json:"contacts,omitempty"` // addresses that get its emails; empty: those of the customer
 	// New terms for all items, such as {"Quota": 80}. An empty value goes back to the default. ItemId and ChargeWay

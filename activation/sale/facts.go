@@ -85,7 +85,7 @@ func (in *Facts) checked(now int64) (*keptFacts, error) {
 	case in.Order == "":
 		return nil, web.Invalid("order", "the facts have no order; give the number of the order or the subscription")
 	case in.Template == "":
-		return nil, web.Invalid("template", "the facts have no template; give its name")
+		return nil, web.Invalid("template", "the facts name no template; set the field template")
 	case !slices.Contains(payments, in.State):
 		return nil, web.Invalid("state", "state %q: expected paid, canceled or refunded", in.State)
 	case in.AsOf.Unix() <= 0:

@@ -19,7 +19,7 @@ type Order struct {
 	// The buyer is found by the organization, or else by name and email address. An unknown one is created.
 	Customer Customer `json:"customer"`
 	Template string   `json:"template,omitempty"` // the name of the template; without one, give items
-	Articles int      `json:"articles,omitempty"` // the number of copies; each of its quotas counts so many times
+	Articles int      `json:"articles,omitempty"` // the number of copies; it multiplies each quota of the template
 	// Identifies the line of the order; default: the template identifies it.
 	Line string `json:"line,omitempty"`
 	// Terms for all items, under the names of the license file, such as {"Quota": 50}.

@@ -132,7 +132,7 @@ func joinStates(states []State) string {
 func (e *Record) howToGoOn(vendor string) string {
 	switch {
 	case e.isVisitorTrial():
-		return "it was a trial; buy a license from " + vendor + " with the same email address, and this code goes on"
+		return "it was a trial; buy a license from " + vendor + " with the same email address, and this code keeps working"
 	case e.Trial != "":
 		return "it was a trial; buy a license from " + vendor
 	case e.Recurring && !e.Canceled:

@@ -245,7 +245,7 @@ func soldItemPatches(tx *sql.Tx, versions map[string][]articleVersion) (map[stri
 			return nil, err
 		}
 		if err := json.Unmarshal(doc, &e); err != nil {
-			return nil, fmt.Errorf("license %d does not read: %w", id, err)
+			return nil, fmt.Errorf("license %d can't be read: %w", id, err)
 		}
 		patch, _ := json.Marshal(e.upgraded(versions[cmp.Or(e.Template, "/"+e.License)])) // can't fail for this type
 		patches[string(patch)] = append(patches[string(patch)], id)

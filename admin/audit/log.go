@@ -246,7 +246,7 @@ var Deeds = map[string]string{
 	"alerts.thresholds": "set thresholds of", "alerts.mail": "set the mail server of", "alerts.webhook": "set the webhook of", "alerts.webhook-url": "read the webhook's address in",
 	"alerts.portal": "set the address of links in", "alerts.monthly": "changed the monthly reports of", "alerts.test": "sent a test of", "alerts.message": "sent the message",
 	"cluster.init": "made a cluster of the server with node", "cluster.invite": "invited a node to the", "cluster.remove": "removed the node", "cluster.address": "set the address of the node",
-	"cluster.transfer": "had another node lead:", "cluster.wait": "set how long a main waits in the", "cluster.alone": "had a node go on without others in the", "cluster.import": "brought in the reports of the node",
+	"cluster.transfer": "transferred the lead to the node", "cluster.wait": "set how long a main waits in the", "cluster.alone": "promoted or recovered a node of the", "cluster.import": "brought in the reports of the node",
 	"device.block": "blocked the device", "device.unblock": "unblocked the device", "device.license": "issued a license for the device",
 	"device.remove": "removed the device", "device.clear-clone": "cleared the clone", "device.free-seat": "freed a seat of the device", "device.reject-use": "rejected what was reported by the device", "device.label": "labelled the device",
 	"item.disputed":       "settled what was disputed of the item",

@@ -23,7 +23,7 @@ func (p *Portal) alertRoutes() []route {
 		{pattern: "POST /alerts/mail", handle: setMail},
 		{pattern: "POST /alerts/mail/remove", handle: removeChannel("mail", "Emails are no longer sent.")},
 		{pattern: "POST /alerts/webhook", handle: setWebhook},
-		{pattern: "POST /alerts/webhook/remove", handle: removeChannel("webhook", "No webhooks are sent any more.")},
+		{pattern: "POST /alerts/webhook/remove", handle: removeChannel("webhook", "Webhooks are no longer sent.")},
 		{pattern: "POST /alerts/thresholds", handle: setThresholds},
 		{pattern: "POST /alerts/portal", handle: setAlertPortal},
 		{pattern: "POST /alerts/monthly", handle: setMonthly},
@@ -305,7 +305,7 @@ func setMonthly(x *pageRequest) error {
 			return err
 		}
 		if !in.Mail {
-			return x.Done("alerts", "No reports go out any more.")
+			return x.Done("alerts", "Reports are no longer sent.")
 		}
 		return x.Done("alerts", "The report of each month goes out when the month has ended. That of the last month goes out now, if it did not yet.")
 	})

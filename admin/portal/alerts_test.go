@@ -21,7 +21,7 @@ func TestAlertsPage(t *testing.T) { // [OPS-1] [ALRT-6]
 	v.done("/alerts/test").has("The test was delivered by webhook", "delivered")
 	v.done("/alerts/check").has("Nothing is newly met")
 	v.page("/alerts").lacks(secret)
-	v.done("/alerts/webhook/remove").has("No webhooks are sent any more")
+	v.done("/alerts/webhook/remove").has("Webhooks are no longer sent")
 }
 
 func TestAlertsForms(t *testing.T) {

@@ -86,7 +86,7 @@ func promoteNode(x *pageRequest) error {
 		if err := x.api.Change(http.MethodPost, "cluster/promotion", admin.AcceptedLoss{Seconds: new(shown + readingSeconds)}, nil); err != nil {
 			return err
 		}
-		return x.Done("cluster", "This node goes on alone. It serves devices in a few seconds.")
+		return x.Done("cluster", "This node continues alone. It serves devices in a few seconds.")
 	})
 }
 

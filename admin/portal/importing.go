@@ -179,6 +179,9 @@ func (x *pageRequest) showPreview(files admin.ImportFiles) (err error) {
 	return x.Show("preview", "Look before you import", data)
 }
 
+// termLabels replace names that the API and the commands keep for scripts.
+var termLabels = map[string]string{"start": "Valid from", "expiry": "Expires"}
+
 func (p *previewPage) add(item *admin.PreviewItem, nameOf func(id string) string) {
 	row := previewRow{itemRow: rowOf(item.Item), New: item.New, Loss: item.Loss}
 	if item.New {
@@ -188,7 +191,8 @@ func (p *previewPage) add(item *admin.PreviewItem, nameOf func(id string) string
 	}
 	for _, c := range item.Changes {
 		if c.Name != "" {
-			row.Changes = append(row.Changes, pages.DiffLine{Field: c.Name, Before: c.Was, After: c.Is})
+			line := pages.DiffLine{Field: cmp.Or(termLabels[c.Field], c.Name), Before: c.Was, After: c.Is}
+			row.Changes = append(row.Changes, line)
 		}
 	}
 	p.Items = append(p.Items, row)

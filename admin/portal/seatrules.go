@@ -101,7 +101,7 @@ func showHolders(x *pageRequest) error {
 		return admin.ProjectChange{ShowHolders: new(x.R.PostForm.Get("shown") == "yes")}, nil
 	}, func(after *admin.Project) string {
 		if after.ShowHolders {
-			return "Whoever has the license key sees who holds the seats."
+			return "Anyone with the license key sees who holds the seats."
 		}
 		return "The license key shows only the numbers of seats."
 	})

@@ -142,6 +142,7 @@ func TestOldTopics(t *testing.T) {
 		"ACTIVATION#upgrade": "install/upgrade#upgrade-the-activation-server", "cluster": "operate/high-availability",
 		"lasting problems": "operate/monitoring#health-problems", "alarms": "reference/prometheus-alerts",
 		"exhausted-quota": "operate/seats#the-quota-is-used-up", "hosting": "sell/hosting",
+		"alarm": "reference/prometheus-alerts", "rules": "sell/license-models",
 		"guides/connection-problems": "operate/troubleshooting#the-application-cant-reach-the-server",
 	} {
 		if got := m.Link(topic); got != "help/"+want {
@@ -169,7 +170,7 @@ func TestTerminalHasNoDeadEnds(t *testing.T) {
 	for topic, want := range map[string]string{
 		"sdk/c":                    "(sdk/c/examples/reader.c)",
 		"changelog":                "BEFORE YOU UPGRADE",
-		"entitlement":              "(Glossary)",
+		"entitlement":              "(The activation server)",
 		"quota":                    "(Glossary)",
 		"lmstat":                   "muster seats",
 		"protocol":                 "docs/internals/PROTOCOL.md",

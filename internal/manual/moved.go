@@ -63,7 +63,7 @@ func (m *Manual) movedTopic(topic string) string {
 		}
 	}
 	for _, earlier := range slices.Sorted(maps.Keys(renamedHeadings)) {
-		if strings.HasSuffix(earlier, "#"+Anchor(topic)) {
+		if _, anchor, _ := strings.Cut(earlier, "#"); singular(anchor) == singular(Anchor(topic)) {
 			return renamedHeadings[earlier]
 		}
 	}

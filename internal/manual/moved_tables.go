@@ -86,6 +86,7 @@ var renamedHeadings = map[string]string{
 	"install#in-a-container":                "install/containers#one-server-with-docker",
 	"install#upgrade-or-remove-the-package": "install/linux#uninstall",
 	"licensing#charge-ways":                 "sell/license-models#charge-ways-license-metrics",
+	"licensing#rules":                       "sell/license-models",
 	"licensing#users":                       "operate/seats#named-users",
 	"operating#alarms":                      "reference/prometheus-alerts",
 	"operating#backup-restore-verify":       "operate/backup",

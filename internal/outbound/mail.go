@@ -178,7 +178,7 @@ func (m *Mail) compose(l *Letter) (*mail.Msg, error) {
 		out.BccMailAddress(list(m.BCC)...)
 	}
 	if err := errors.Join(errs...); err != nil || len(from) != 1 {
-		return nil, fmt.Errorf("the email addresses do not read: %w", err)
+		return nil, fmt.Errorf("the email addresses can't be read: %w", err)
 	}
 	out.FromMailAddress(from[0])
 	out.Subject(l.Subject)

@@ -63,7 +63,7 @@ var questions = []question{
 	{"Issue this device license?", "muster-vendor license license-device", "12 --code X", "Buyer 12 Ltd"},
 	{"Free …?", "muster-vendor license free-seat", "12 --item app --device D", "Buyer 12 Ltd"},
 	{"…", "muster-vendor license state", "11 --to revoked", "Buyer 11 Ltd to revoked? Devices are refused"},
-	{"Erase … for good?", "muster-vendor customer erase", "12", "Buyer 12 Ltd"},
+	{"Erase … permanently?", "muster-vendor customer erase", "12", "Buyer 12 Ltd"},
 	{"Remove this customer?", "muster-vendor customer remove", "11", "Buyer 11 Ltd"},
 	{"Dismiss …?", "muster-vendor undelivered dismiss", "1", "buyer gets nothing"},
 	{"Remove the template …?", "muster-vendor template remove", "pro", "pro"},
