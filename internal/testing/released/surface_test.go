@@ -20,6 +20,7 @@ func surfaceOf(t *testing.T, p programs, program string, commands ...string) (li
 	list = append(list, name)
 	section := "Usage:"
 	_, usage, _ := strings.Cut(string(text), "Usage:\n")
+	var aliases []string
 	for line := range strings.Lines(usage) {
 		words := strings.Fields(line)
 		switch {
@@ -31,9 +32,16 @@ func surfaceOf(t *testing.T, p programs, program string, commands ...string) (li
 			if i := slices.IndexFunc(words, func(w string) bool { return strings.HasPrefix(w, "--") }); i >= 0 {
 				list = append(list, name+" "+words[i])
 			}
+		case section == "Aliases:" && len(commands) == 1: // a renamed group keeps its former name
+			aliases = strings.Split(strings.TrimSpace(line), ", ")[1:]
 		case section == "Usage:" || section == "Aliases:" || section == "Examples:":
 		case words[0] != "help" && words[0] != "completion": // under "Available Commands:" or the title of a group
 			list = append(list, surfaceOf(t, p, program, append(slices.Clone(commands), words[0])...)...)
+		}
+	}
+	for _, line := range slices.Clone(list) {
+		for _, alias := range aliases {
+			list = append(list, strings.Replace(line, name, program+" "+alias, 1))
 		}
 	}
 	return list
