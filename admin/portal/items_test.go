@@ -90,7 +90,7 @@ func TestAttentions(t *testing.T) {
 	v = b.as(access.RoleViewer)
 	g := v.page("/")
 	g.has("DBR (1001/scan): 111 of 100 scans used", "Devices are refused.")
-	g.lacks("authorization was refused")
+	g.lacks("check-in was refused")
 	b.Time = b.Time.AddDate(0, 0, 20)
 	b.as(access.RoleViewer).page("/").has("DBR (1001/scan): ends in 18 days")
 	b.Time = b.Time.AddDate(0, 0, 20)

@@ -21,7 +21,7 @@ var importRows = []row{{
 		"leave the column unused": staff("entitlement import ORDERS --columns order,contacts,template,quota,"),
 	}, then: importedWorks,
 }, {
-	name: "import without a template", hosted: true, given: orders("Template", "Plan"), try: importOrders,
+	name: "import without a template", hosted: true, given: orders("Article", "Plan"), try: importOrders,
 	advice: remedies{
 		`call it "template"`: editOrders("Plan", "template"),
 		"choose that column": staff("entitlement import ORDERS --columns order,contacts,template,quota,status"),

@@ -106,7 +106,7 @@ func TestUpgradeAndBack(t *testing.T) {
 		replacePrograms(old), refused(restartVendor), replacePrograms(today),
 		asPrinted("operate/backup", "### Restore the", "/backups/activation.db", "/var/lib/muster-vendor/format-5.backup",
 			"systemctl start muster-vendor", ""), replacePrograms(old), restartVendor,
-		sudo("muster-vendor license show 1001"), replacePrograms(today), restartVendor, sellsOn))
+		sudo("muster-vendor entitlement show 1001"), replacePrograms(today), restartVendor, sellsOn))
 }
 
 var clusterBackup = all(initCluster, sudo("rm "+tuesday+"; muster backup "+tuesday))

@@ -21,7 +21,7 @@ def test_eight_commands():
 def test_life_of_a_buyer(shop):
     stripe, maria = shop.stripe, "maria@example.com"
     assert "buy.stripe.com" in shop.request("GET", "/trial").text
-    assert "Check your mail" in shop.request("POST", "/trial", data={"template": "trial", "mail": maria}).text
+    assert "Check your email" in shop.request("POST", "/trial", data={"template": "trial", "mail": maria}).text
     page = shop.request("POST", shop.mailed(maria, r"https://licenses.example.com(/trial/\S+)")).text
     code = shop.code(maria, "Your trial has begun")
     assert code in page
