@@ -18,7 +18,7 @@ func TestChangesListEachTermThatDiffers(t *testing.T) {
 func TestChangeAsALineOfAMail(t *testing.T) {
 	for want, change := range map[string]TermChange{
 		"Reader, Valid until: 28 Feb 2027 instead of 31 Jan 2027": {"Reader", "Expiry", "2027-01-31", "2027-02-28"},
-		"Quantity: 5 instead of 2":                             {"", "Quota", "2", "5"},
+		"Quantity: 5 instead of 2":                                {"", "Quota", "2", "5"},
 	} {
 		if got := change.InWords().Line(); got != want {
 			t.Errorf("got %q, want %q", got, want)
