@@ -33,8 +33,10 @@ func callerAt(terminal *os.File) Caller {
 		}
 		pid, started = started.parent, parent
 	}
-	if session, _ := unix.Getsid(pid); session == pid { // no shell is above it, as under "ssh -t" or "docker exec -t"
-		return Unknown
+	// "ssh -t" and "docker exec -t" start a command as the leader of a session. They pass on the size of their own
+	// terminal, so one without a size comes from a job that runs unattended.
+	if session, _ := unix.Getsid(pid); session == pid && Width(terminal) == 0 {
+		return Script
 	}
 	if started.foreground == pid {
 		return Person

@@ -72,11 +72,15 @@ func TestOutputFitsTerminalsAndPrograms(t *testing.T) {
 	}
 }
 
-// With "ssh -t" or "docker exec -t", the command leads its session, and may have no person at its terminal.
-func TestOwnTerminalGetsNoNewQuestion(t *testing.T) {
+// Under "ssh -t" or "docker exec -t", the command leads its session. From cron, its terminal has no size.
+func TestCommandWithItsOwnTerminal(t *testing.T) {
 	d := newDesk(t)
-	if screen := d.typed("exec muster project delete Spare", "n"); strings.Contains(screen, asked) {
-		t.Errorf("it asks:\n%s", screen)
+	const line = "exec muster project delete Spare"
+	if screen := d.typed(line, "n"); !strings.Contains(screen, asked) {
+		t.Errorf("a person is not asked:\n%s", screen)
+	}
+	if screen := d.typed("stty rows 0 columns 0; "+line, "n"); strings.Contains(screen, asked) {
+		t.Errorf("an unattended job is asked:\n%s", screen)
 	}
 	if strings.Contains(d.must("muster project list"), "Spare") {
 		t.Error("the project is still there")
