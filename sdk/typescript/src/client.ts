@@ -372,9 +372,12 @@ export class Client {
     if (this.#closed) return;
     if (!this.keeps) return void (await this.#contact((device) => device.settle()).catch(() => undefined));
     if (!this.#served?.inStep) return this.#failures > 0 ? undefined : this.#schedule.plan(PAUSE_MS); // a retry is planned
-    if (this.#platform.deployment !== "browser") return;
+    const { deployment } = this.#platform;
+    if (deployment !== "browser" && deployment !== "mobile") return;
+    // An app freezes nothing. Its write brings back a state that was cleared, since it can't watch its storage.
+    const freezes = (s: State) => deployment === "browser" && s.changes.length < FROZEN_MAX && freeze(s);
     clearTimeout(this.#pause);
-    this.#pause = setTimeout(() => void this.#device.update((s) => s.changes.length < FROZEN_MAX && freeze(s)).catch(() => undefined), PAUSE_MS);
+    this.#pause = setTimeout(() => void this.#device.update(freezes).catch(() => undefined), PAUSE_MS);
   }
 
   /** Sends what is counted, also by adders. It happens by itself once a slot of three minutes. */
