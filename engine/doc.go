@@ -73,7 +73,7 @@
 //   - quota: whether an item has room, what counts against its quota, and quotas that start again
 //   - report, counter, slot: a report, the counters that it adds to, and the slots in which a seat was counted
 //   - scan: uses that are set aside, above the ceiling, or rejected afterwards
-//   - seat: who holds a seat, and how it ends, moves or is freed; named users
+//   - seat: the holders of seats, how a seat ends, moves or is freed, and named users
 //   - queue: devices that wait for a seat, and the seats that are kept for them
 //   - loan: seats that are held without contact, by borrowing or by a device license
 //   - device: what operators read and change of single devices
