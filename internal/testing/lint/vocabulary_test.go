@@ -15,8 +15,9 @@ var searchedFor = strings.NewReplacer("feature entitlements", "", "Checkout deni
 	"authorization code flow", "")
 
 var (
-	code       = regexp.MustCompile("(?s)```.*?```|`[^`]*`|\\]\\([^)]*\\)")
-	names      = regexp.MustCompile(`(?s)\{\{/\*.*?\*/\}\}|\{[\w-]+\}|[.$][\w.]+|"[a-z][\w./#?=-]*"|(href|data-live)="[^>]*>|="[^" ]*[{"]|<code>.*?</code>`)
+	code  = regexp.MustCompile("(?s)```.*?```|`[^`]*`|\\]\\([^)]*\\)")
+	names = regexp.MustCompile(`(?s)\{\{/\*.*?\*/\}\}|\{[\w-]+\}|[.$][\w.]+|"[a-z][\w./#?=-]*"|` +
+		`(href|data-live)="[^>]*>|="[^" ]*[{"]|<code>.*?</code>`)
 	prerelease = regexp.MustCompile(`[^.\d]0\.[23]\.0\b`)
 )
 
@@ -28,7 +29,8 @@ func everydayTexts(t *testing.T) map[string]string {
 			texts[name] = searchedFor.Replace(code.ReplaceAllString(text, ""))
 		}
 	}
-	for _, name := range gitFiles(t, "admin/*.html", "activation/*.html", "internal/web/*.html", "activation/api/letters/*") {
+	pages := gitFiles(t, "admin/*.html", "activation/*.html", "internal/web/*.html", "activation/api/letters/*")
+	for _, name := range pages {
 		texts[name] = names.ReplaceAllString(readFile(t, "../../../"+name), "")
 	}
 	return texts
