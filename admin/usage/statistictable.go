@@ -20,7 +20,7 @@ func (s *Statistics) Write(w http.ResponseWriter, r *http.Request, cat *catalog.
 	file, first, layout := "muster-"+s.Measure, "time", time.RFC3339
 	column := func(line *DataLine) string { return line.Name }
 	if r.URL.Query().Get("format") == "spreadsheet" {
-		file, column = s.fileName(cat), func(line *DataLine) string { return s.Label(line, DescriptionIn(cat)) }
+		file, column = s.fileName(cat), func(line *DataLine) string { return s.heading(line, cat) }
 		if s.Grain == "day" {
 			first, layout = "day", time.DateOnly
 		}
@@ -79,6 +79,14 @@ func (s *Statistics) Label(line *DataLine, itemTitle func(name string) string) s
 		return measureLabels[line.Name]
 	}
 	return itemTitle(line.Name)
+}
+
+// heading is the title of a series in a spreadsheet. Workbooks refer to it, so it stays when the label changes.
+func (s *Statistics) heading(line *DataLine, cat *catalog.Catalog) string {
+	if s.Measure == "authorizations" {
+		return "Authorizations"
+	}
+	return s.Label(line, DescriptionIn(cat))
 }
 
 // DescriptionIn returns a function that gives an item's description, or its name if it has none.

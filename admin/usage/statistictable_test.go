@@ -22,6 +22,7 @@ func TestStatisticAsATable(t *testing.T) { // [STAT-2]
 		"format=spreadsheet": {"muster-uses-2026-11-23-to-2026-11-24", "day\tOCR\tQR\tno module\r\n2026-11-23\t"},
 
 		"format=spreadsheet&item=L/a&project=lab&measure=devices": {"muster-devices-Scanner-lab-2026", "day\tDevices"},
+		"format=spreadsheet&measure=authorizations":               {"muster-authorizations", "day\tAuthorizations\r"},
 	} {
 		file, content := s.download("days=2&" + query)
 		wantPart(t, query, file, want.file)
@@ -34,6 +35,7 @@ func TestLabelOfALine(t *testing.T) {
 	for query, want := range map[string]string{
 		"project=lab":                      "QR",
 		"project=shop":                     "no module",
+		"measure=authorizations":           "Check-ins",
 		"measure=denials":                  "120 limit exceeded",
 		"measure=new-devices&item=L/a":     "New devices",
 		"measure=concurrency&project=shop": "M/a",
