@@ -280,3 +280,19 @@ func TestKeeperDoesNotKnowLeader(t *testing.T) {
 	saysDiverged(t, keeper, keeper.name)
 	tell(t, all[1:], "they go on")
 }
+
+// A diverged node gets no entries, so entries for its purge would never end. [HA-12] [OPS-7]
+func TestNoEntriesForThePurgeOfADivergedNode(t *testing.T) {
+	t.Parallel()
+	all := startThree(t)
+	leader := leaderOf(t, all)
+	for _, m := range without(all, leader) {
+		m.end()
+	}
+	proof.Until(t, "the leader has no majority, so that each write fails", func() bool { return !serves(leader)() })
+	for _, diverged := range []bool{false, true} {
+		if writes := leader.node().Replica.AdvancePurgeOf(diverged) != nil; writes == diverged {
+			t.Errorf("for a node with diverged = %t, it writes: %t; want %t", diverged, writes, !diverged)
+		}
+	}
+}

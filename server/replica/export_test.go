@@ -90,3 +90,8 @@ func (r *Replica) WitnessFirst() (first uint64) {
 	}
 	return first
 }
+
+// AdvancePurgeOf acts on the status of a node that waits for entries to finish a purge.
+func (r *Replica) AdvancePurgeOf(diverged bool) error {
+	return r.advancePurges(map[uint64]nodeInfo{1: {Purging: true, Diverged: diverged}})
+}
