@@ -58,7 +58,8 @@ func (p *page) imported(t *testing.T, fields []input.Field) {
 		if columnMeanings[f.Name] == "" {
 			t.Errorf("the column %q is not explained; add it to columnMeanings", f.Name)
 		}
-		titles := append([]string{f.Label}, f.Titles...)
+		isLabel := func(title string) bool { return strings.EqualFold(title, f.Label) }
+		titles := append([]string{f.Label}, slices.DeleteFunc(slices.Clone(f.Titles), isLabel)...)
 		rows = append(rows, []string{code(f.Name), columnMeanings[f.Name], strings.Join(titles, ", ")})
 	}
 	p.table(rows, "column", "meaning", "other titles")
