@@ -144,6 +144,8 @@ func TestOldTopics(t *testing.T) {
 		"exhausted-quota": "operate/seats#the-quota-is-used-up", "hosting": "sell/hosting",
 		"alarm": "reference/prometheus-alerts", "rules": "sell/license-models",
 		"guides/connection-problems": "operate/troubleshooting#the-application-cant-reach-the-server",
+
+		"docs/operate/api.md": "operate/api", "INSTALL.md": "install/linux",
 	} {
 		if got := m.Link(topic); got != "help/"+want {
 			t.Errorf("%s leads to %q, want %s", topic, got, want)

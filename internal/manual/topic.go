@@ -31,7 +31,8 @@ func (p place) linksAway() (links []*ast.Link) {
 // find looks for a topic among the names of pages, then among errors, then in the pages for operators, then in those for
 // developers, then in the reference. Its sections, and the steps of a tutorial, are found only by their whole title.
 func (m *Manual) find(topic string) (place, bool) {
-	if found, ok := m.placeAt(topic); ok {
+	address := strings.TrimSuffix(strings.TrimPrefix(topic, "docs/"), ".md") // errors name a page by its file
+	if found, ok := m.placeAt(address); ok {
 		return found, true
 	}
 	if p := m.PageCalled(topic); p != nil {
