@@ -82,8 +82,8 @@ class Subscription:
         self.item = licenses[0][0] if licenses else None
         self.article = licenses[0][1] if licenses else None
         if len(licenses) > 1 and self.subscription.status in RUNNING:
-            self.doubts.append(f"the subscription has several templates, and only {self.article} is delivered; make one "
-                               f'template with all items, and give the other prices the template "{NO_LICENSE}"')
+            self.doubts.append(f"the subscription has several templates, and only {self.article} is delivered; make "
+                               f'one template with all items, and give the other prices the template "{NO_LICENSE}"')
 
     def facts(self) -> Facts | None:
         """Goes back to the newest paid time; None before the first payment.
