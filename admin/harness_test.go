@@ -40,9 +40,6 @@ type bed struct {
 	handler http.Handler
 	log     *bytes.Buffer
 
-	routed   sync.Once
-	patterns *http.ServeMux // of all routes
-
 	lastReport protocol.Request
 	tags       uint32 // that applications have used
 }
@@ -168,15 +165,23 @@ func (b *bed) send(r *http.Request) *http.Response {
 	return answer
 }
 
+// All servers have the same routes.
+var (
+	patterns        http.ServeMux
+	routesByPattern = map[string]route{}
+	patternsOnce    sync.Once
+)
+
 // pattern is that of the route which serves a request.
 func (b *bed) pattern(r *http.Request) string {
-	b.routed.Do(func() {
-		b.patterns = http.NewServeMux()
+	patternsOnce.Do(func() {
 		for _, rt := range b.admin.routes() {
-			b.patterns.HandleFunc(rt.Method+" "+rt.Path, func(http.ResponseWriter, *http.Request) {})
+			pattern := rt.Method + " " + rt.Path
+			patterns.Handle(pattern, http.NotFoundHandler())
+			routesByPattern[pattern] = rt
 		}
 	})
-	_, pattern := b.patterns.Handler(r)
+	_, pattern := patterns.Handler(r)
 	return pattern
 }
 

@@ -32,6 +32,8 @@ func TestDocumentedRoutesExist(t *testing.T) {
 	}
 }
 
+var validator = reference.NewValidator(newSchemas())
+
 // asDescribed holds an answer against the description of its route: its status,
 // its media type, and every field of its JSON. Every answer of every test in this
 // package goes through it.
@@ -42,12 +44,10 @@ func (b *bed) asDescribed(r *http.Request, answer *http.Response) {
 		b.t.Fatal(err)
 	}
 	answer.Body = io.NopCloser(bytes.NewReader(body))
-	pattern := b.pattern(r)
-	i := slices.IndexFunc(b.admin.routes(), func(rt route) bool { return rt.Method+" "+rt.Path == pattern })
-	if i < 0 || answer.StatusCode >= 300 { // a problem is looked at by who expects it
+	rt, known := routesByPattern[b.pattern(r)]
+	if !known || answer.StatusCode >= 300 { // a problem is looked at by who expects it
 		return
 	}
-	rt := b.admin.routes()[i]
 	if !slices.Contains(rt.Statuses(), answer.StatusCode) {
 		b.t.Errorf("%s %s answers %d, which is not described", r.Method, r.URL.Path, answer.StatusCode)
 	}
@@ -62,7 +62,7 @@ func (b *bed) asDescribed(r *http.Request, answer *http.Response) {
 		b.t.Errorf("%s %s answers %s, which is not described", r.Method, r.URL.Path, media)
 	}
 	if t := reflect.TypeOf(rt.Handler.Out); t.Kind() == reflect.Struct && media == "application/json" {
-		if err := newSchemas().Valid(t, body); err != nil {
+		if err := validator.Validate(t, body); err != nil {
 			b.t.Errorf("%s %s: %v in %s", r.Method, r.URL.Path, err, body)
 		}
 	}

@@ -24,6 +24,7 @@ import (
 	"muster/activation/store/storetest"
 	"muster/internal/backups"
 	"muster/internal/hashcost"
+	"muster/internal/testing/reference"
 	"muster/internal/web"
 	"muster/internal/web/rest"
 	"muster/license"
@@ -118,6 +119,8 @@ var (
 	patternsOnce sync.Once
 )
 
+var validator = reference.NewValidator(newSchemas())
+
 func (b *bed) asDescribed(r *http.Request, w *httptest.ResponseRecorder) {
 	b.t.Helper()
 	all := slices.Concat(b.staffRoutes(), b.customerRoutes())
@@ -142,7 +145,7 @@ func (b *bed) asDescribed(r *http.Request, w *httptest.ResponseRecorder) {
 	if _, special := rt.Handler.Out.(rest.Body); special || rt.Handler.Out == nil || !strings.HasPrefix(w.Header().Get("Content-Type"), "application/json") {
 		return
 	}
-	if err := newSchemas().Valid(reflect.TypeOf(rt.Handler.Out), w.Body.Bytes()); err != nil {
+	if err := validator.Validate(reflect.TypeOf(rt.Handler.Out), w.Body.Bytes()); err != nil {
 		b.t.Errorf("%s %s: %v in %s", r.Method, r.URL.Path, err, w.Body)
 	}
 }

@@ -208,20 +208,3 @@ func (s *Schemas) Content(v any) Object {
 	}
 	return Object{"application/json": Object{"schema": s.Of(v)}}
 }
-
-// Valid says whether JSON has the type that the description states.
-func (s *Schemas) Valid(t reflect.Type, data []byte) error {
-	schema, err := s.Type(t)
-	if err != nil {
-		return err
-	}
-	resolved, err := schema.Resolve(nil)
-	if err != nil {
-		return err
-	}
-	var v any
-	if err := json.Unmarshal(data, &v); err != nil {
-		return err
-	}
-	return resolved.Validate(v)
-}
