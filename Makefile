@@ -62,7 +62,8 @@ GO_TEST = $(if $(DAY),$(GO) run ./internal/testing/onday '$(DAY)' )$(GO) test
 
 # Most of the time goes into compiling. So the tag "quick" leaves out tests that need a large library or a second
 # build of everything, and go vet is left to "make lint". Each process is short, and need not collect its garbage often.
-QUICK = GOGC=400 $(GO_TEST) -short -tags quick -vet=off -timeout 60m
+# Programs that the tests build link a quarter faster without debug information.
+QUICK = GOGC=400 GOFLAGS="-ldflags=-w $$($(GO) env GOFLAGS)" $(GO_TEST) -short -tags quick -vet=off -timeout 60m
 # Many tests wait for something, so twice as many run at a time as there are processors. The first packages give a
 # result soon; then come those that wait the longest.
 AT_ONCE = $$(( 2 * $$(getconf _NPROCESSORS_ONLN) ))
