@@ -22,9 +22,12 @@ import (
 	"muster/activation/store/storetest"
 	"muster/internal/accounts"
 	"muster/internal/chain"
+	"muster/internal/hashcost"
 	"muster/internal/notices"
 	"muster/internal/web"
 )
+
+func init() { hashcost.Lower() }
 
 const password = "correct horse"
 
