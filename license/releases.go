@@ -21,11 +21,12 @@ const (
 	Release6
 	Release7
 	Release8
+	Release9
 )
 
 // Today is the release that this source is, or will become. It moves on after each release, so a feature is tied to the
 // numbered constant of its first release, never to Today. It is only for muster itself.
-const Today = Release8
+const Today = Release9
 
 // releases are their names, and the header fields that each of them was the first one to know; termTable has the
 // fields of items. The last row gets its version and commit when it is released.
@@ -40,7 +41,8 @@ var releases = []struct {
 	Release5: {"1.0.0", "df6643f", nil},
 	Release6: {"1.1.0", "032793a", nil},
 	Release7: {"1.2.0", "d1e5aa8", nil},
-	Release8: {},
+	Release8: {"1.3.0", "9a15a4c", nil},
+	Release9: {},
 }
 
 // String names a release as its programs do, for people.

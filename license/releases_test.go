@@ -66,7 +66,7 @@ func TestParseRelease(t *testing.T) {
 	for text, want := range map[string]Release{"0.2.0": Release1, "v0.2.0": Release1, "muster ee6f649": Release2, "e7f8a170ad1f": Release3, "0.3.0-pre": Release2, "e7f8": 0, "": 0, "0.1.0": 0,
 		"muster 0.3.0-pre\ncommit ee6f6490a1\ngo1.26.8 linux/amd64\n": Release2, "0.2.0 (ec3f8f0)": Release1, "ee6f649-dirty": Release2,
 		"1.0.0": Release5, "1.0.0+df6643fe": Release5, "1.0.0-dev": Release5, "1.1.0-dev": Release6,
-		"1.1.0": Release6, "1.2.0-dev": Release7, "1.2.0": Release7, "1.3.0-dev": Release8,
+		"1.1.0": Release6, "1.2.0-dev": Release7, "1.2.0": Release7, "1.3.0-dev": Release8, "1.3.0": Release8, "1.4.0-dev": Release9,
 		"v99.10.1": Today, "99.0.0+235858ce.dirty": Today, "99.1.0-dev+235858ce": Today, "100.0.0-rc1": Today, "0.2.9": 0, "0.3.0-pre1": 0, "0.4": 0, "0.4.x": 0, "development": 0} {
 		if got, err := ParseRelease(text); got != want || (err == nil) != (want > 0) {
 			t.Errorf("%q: release %d, %v; want %d", text, got, err, want)

@@ -4,7 +4,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>muster</groupId>
   <artifactId>muster-client</artifactId>
-  <version>1.3.0</version>
+  <version>1.4.0-dev</version>
   <name>muster for Java</name>
   <description>Licenses an application with a muster server, and counts each use once.</description>
   <licenses>

@@ -50,7 +50,7 @@ import muster.client.internal.wire.Line;
  * default of 10 seconds.
  */
 public final class Client implements AutoCloseable {
-  private static final String VERSION = "1.3.0";
+  private static final String VERSION = "1.4.0-dev";
   /** How long the end of a program waits for the server [SDK-7]. */
 
   final Repeats repeats = new Repeats(System::nanoTime);
