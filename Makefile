@@ -171,6 +171,10 @@ faults: ## Proofs: fail each system call in turn; needs strace
 flood: ## Proofs: flood both servers with costly requests
 	$(GO) test ./internal/testing/e2e -count=1 -v -timeout 0 -run '^TestWeakCallers' -flood 1m | grep --line-buffered -v -e '^=== '
 
+# Ten deletions a second on volumes of 1 GiB, in a server and in a cluster. It takes eleven minutes.
+deletions: ## Proofs: remove devices for ten minutes; as root
+	$(GO) test ./internal/testing/e2e -count=1 -v -timeout 0 -run '^TestStreamOfDeletions$$' -deletions 10m | grep --line-buffered -v -e '^=== '
+
 guest: ## Proofs: test the .deb and the image in qemu; as root
 	$(GO) test -tags guest ./internal/testing/guest -count=1 -v -vet=off -timeout 2h $(if $(ONLY),'$(ONLY)')
 

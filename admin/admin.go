@@ -332,10 +332,10 @@ type LicenseServer interface {
 	Condition() Condition
 	DiskLow() bool         // the disk is nearly full, so devices are not served
 	CheckpointFails() bool // the last checkpoint could not be written
-	// Backup writes a backup of all that there is.
-	Backup(w io.Writer) error
-	// Purged reports whether the files are free of all that a journal entry has erased.
-	Purged(erasure uint64) bool
+	// Backup writes a backup of all that there is. It first waits until deleted data has left the files.
+	Backup(ctx context.Context, w io.Writer) error
+	// PurgedThrough is a journal entry up to which all that was erased has left the files.
+	PurgedThrough() uint64
 
 	Now() int64 // the time that everything is decided by, unix nanoseconds
 	// ClockOffset is how much the machine's clock is ahead of Now while it jumped and is not followed, else 0.

@@ -2,6 +2,7 @@ package admin
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -83,7 +84,7 @@ func (a *backupAPI) Edit(ctx context.Context, change func(*backups.State) *backu
 	})
 }
 
-func (a *backupAPI) WriteBackup(_ context.Context, w io.Writer) error { return a.Backup(w) }
+func (a *backupAPI) WriteBackup(ctx context.Context, w io.Writer) error { return a.Backup(ctx, w) }
 
 func (a *backupAPI) Leads() bool { return a.Catalog() != nil && a.Leader() == nil }
 
@@ -132,26 +133,47 @@ func (a *backupAPI) sendFile(w http.ResponseWriter, r *http.Request) error {
 
 func (a *backupAPI) sendBackup(w http.ResponseWriter, r *http.Request) error {
 	began := words.UnixTime(a.now())
-	if err := a.send(w, r, "muster-backup.tar.zst", a.Backup); err != nil || a.Leader() != nil {
+	web.AnswerWithin(w, backups.TimeMax) // it may wait for a purge
+	backup := func(w io.Writer) error { return a.Backup(r.Context(), w) }
+	if err := a.send(w, r, "muster-backup.tar.zst", backup); err != nil || a.Leader() != nil {
 		return err
 	}
 	a.keeper.NoteDownload(r.Context(), began)
 	return nil
 }
 
-// send streams a backup. One that fails on the way breaks the connection off, so that the client notices that the
-// file is incomplete.
+// send streams a backup. One that fails after its first byte breaks the connection off, so that the client notices
+// that the file is incomplete.
 func (a *backupAPI) send(w http.ResponseWriter, r *http.Request, name string, backup func(io.Writer) error) error {
 	if err := a.recordBackup(r); err != nil {
 		return err
 	}
-	w.Header().Set("Content-Type", "application/zstd")
-	w.Header().Set("Content-Disposition", fmt.Sprintf("attachment; filename=%q", name))
-	if err := backup(web.Patient(w)); err != nil {
+	file := &attachment{w: web.Patient(w), name: name}
+	err := backup(file)
+	if err != nil && file.begun {
 		a.Log.Error("a backup broke off; what came of it is not whole, take another", "error", err)
 		panic(http.ErrAbortHandler)
 	}
-	return nil
+	if err != nil && !errors.Is(err, ErrUnavailable) {
+		return web.Conflict("no backup was made: %v", err)
+	}
+	return err
+}
+
+// attachment sets the headers of a backup with its first byte. Until then, the answer can be an error.
+type attachment struct {
+	w     http.ResponseWriter
+	name  string
+	begun bool
+}
+
+func (a *attachment) Write(p []byte) (int, error) {
+	if !a.begun {
+		a.begun = true
+		a.w.Header().Set("Content-Type", "application/zstd")
+		a.w.Header().Set("Content-Disposition", fmt.Sprintf("attachment; filename=%q", a.name))
+	}
+	return a.w.Write(p)
 }
 
 // electionTime is how long a majority of nodes may take to agree on a leader.

@@ -37,6 +37,8 @@ type NewErasure struct {
 type ErasureState struct {
 	Last   uint64 `json:"last"`   // journal entry of the newest erasure, the same on all nodes
 	Purged bool   `json:"purged"` // the erased names have left this node's files, so new backups lack them
+	// The journal entry up to which they have. While erasures keep coming, it follows `last` at a distance.
+	PurgedThrough uint64 `json:"purgedThrough"`
 }
 
 // ErasureList is the answer to GET erasures.
@@ -46,7 +48,8 @@ type ErasureList struct {
 }
 
 func (a *erasureAPI) state(c *engine.Core) ErasureState {
-	return ErasureState{c.LastErasure(), a.Purged(c.LastErasure())}
+	last, through := c.LastErasure(), a.PurgedThrough()
+	return ErasureState{last, through >= last, min(through, last)}
 }
 
 func (a *erasureAPI) list(r *http.Request) (list ErasureList, err error) {

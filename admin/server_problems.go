@@ -142,7 +142,7 @@ var checkpointFails = problems.Lasting{
 	Kind: problems.Checkpoint, Urgent: true, Page: "help/reference/prometheus-alerts#mustercheckpointfails",
 	Text: "the last checkpoint could not be written",
 	Advice: "nothing is lost, the journal keeps everything and grows; " +
-		"check the disk of the data directory and the server's log",
+		"check that the disk of the data directory has room, and read the server's log",
 }
 
 // Problems says that the machine's clock is not followed, if that is so.

@@ -126,6 +126,15 @@ func (c *Core) BeginCheckpoint(whole bool) CheckpointStart {
 // StateBytes is what all pages take.
 func (c *Core) StateBytes() int64 { return int64(c.tables.Pages()) * table.PageBytes }
 
+// CheckpointBytes is about what a checkpoint that begins now takes on the disk. An eighth is added for keys and headers.
+func (c *Core) CheckpointBytes(whole bool) int64 {
+	all, dirty := c.objects.Bytes()
+	if whole {
+		return (all + c.StateBytes()) * 9 / 8
+	}
+	return (dirty + int64(c.tables.Dirty())*table.PageBytes) * 9 / 8
+}
+
 // ErrInDoubt is what a change ends with when the journal failed while it was
 // written: it may be there after the next start, or not.
 var ErrInDoubt = errors.New("it is in doubt whether it was made; look when the server runs again, before you repeat it")

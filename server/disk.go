@@ -1,9 +1,11 @@
 package server
 
 import (
+	"context"
 	"log/slog"
 	"time"
 
+	"muster/engine"
 	"muster/engine/decider"
 	"muster/internal/problems"
 )
@@ -13,7 +15,12 @@ import (
 type watching struct {
 	quit chan struct{}
 	done chan struct{}
+
+	guard *DiskGuard
 }
+
+// diskMargin is what purges and checkpoints leave free, in bytes: for Badger's own files, and the journal's growth.
+const diskMargin = 32 << 20
 
 // diskEvery is how often free space is looked at. At the fastest journal that was
 // measured, far less than the default floor is written meanwhile.
@@ -22,6 +29,7 @@ const diskEvery = time.Second
 // watchDisk watches the free space, the clock and the refusals, until stopDisk.
 func (s *Server) watchDisk() {
 	s.watching.quit, s.watching.done = make(chan struct{}), make(chan struct{})
+	s.watching.guard = NewDiskGuard(s.Store, s.Decider.Stats, s.config.DiskFloor, diskMargin)
 	s.lookAtDisk()
 	go func() {
 		defer close(s.watching.done)
@@ -34,7 +42,7 @@ func (s *Server) watchDisk() {
 			case <-tick.C:
 				s.lookAtDisk()
 				s.storeCorrection()
-				s.purge()
+				s.freeSpace()
 				if s.refused.looks++; s.refused.looks%refusalsEvery == 0 {
 					s.lookAtRefusals()
 				}
@@ -56,7 +64,7 @@ func (s *Server) stopDisk() {
 	s.lookAtDisk()
 }
 
-// lookAtDisk suspends serving below the floor, and resumes it a tenth above.
+// lookAtDisk suspends and resumes serving.
 func (s *Server) lookAtDisk() {
 	free, err := s.free()
 	s.Problems.Note(spaceUnknown, err)
@@ -65,21 +73,47 @@ func (s *Server) lookAtDisk() {
 		return
 	}
 	s.Disk.Free.Store(free)
-	floor := s.config.DiskFloor
-	switch low := s.Disk.Low.Load(); {
-	case !low && free < floor:
-		s.Log.Error("the disk is nearly full: devices are answered 100 until there is room again; free space, or move the data directory", "data", s.config.Data, "free", free, "floor", floor)
+	switch low := s.watching.guard.Look(free); {
+	case low == s.Disk.Low.Load():
+	case low:
+		s.Log.Error("the disk is nearly full: devices are answered 100 until there is room again; free space, or move the data directory", "data", s.config.Data, "free", free, "floor", s.config.DiskFloor)
 		s.suspend(true)
-	case low && free >= floor+floor/10:
+	default:
 		s.Log.Info("there is room on the disk again: devices are served", "free", free)
 		s.suspend(false)
 	}
 	s.lookAtFiles()
-	if s.Disk.Low.Load() {
-		s.Decider.DiskLow(max(free, 1))
-	} else {
-		s.Decider.DiskLow(0)
+}
+
+var purgeFails = problems.Lasting{
+	Kind: problems.DataDirectory, Subject: "erasure", Text: "deleted data can't be removed from the files",
+	Advice: "free space on the disk of the data directory, and let the server write there",
+}
+
+// freeSpace does the work that the guard names.
+func (s *Server) freeSpace() {
+	work, err := s.watching.guard.Next()
+	s.Problems.Note(purgeFails, err)
+	s.Purging.Store(work.Entry)
+	s.PurgeFails.Store(err != nil)
+	if work.Entry {
+		go writeEntry(s.Decider) // a cluster's commit may take long, and the disk has to be watched meanwhile
 	}
+	if work.Checkpoint {
+		s.Decider.Between(func(y *decider.Cycle) error {
+			y.Hasten()
+			return nil
+		})
+	}
+}
+
+func writeEntry(d *decider.Decider) {
+	ctx, cancel := context.WithTimeout(context.Background(), diskEvery)
+	defer cancel()
+	_ = d.Do(ctx, func(c *engine.Core) error { // it fails on a follower, which gets its entries from the leader
+		c.AdvancePurge()
+		return nil
+	})
 }
 
 // lookAtFiles rewrites files that were deleted or moved, before a start needs them.

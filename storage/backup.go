@@ -78,6 +78,13 @@ func (s *Store) release(below uint64) error {
 	return s.Journal.Release(below)
 }
 
+// InBackup reports whether a backup keeps the journal. Any goroutine may call it.
+func (s *Store) InBackup() bool {
+	s.keeping.mu.Lock()
+	defer s.keeping.mu.Unlock()
+	return s.keeping.backups > 0
+}
+
 // keep keeps the journal until the function that it returns is called.
 func (s *Store) keep() (done func() error) {
 	s.keeping.mu.Lock()

@@ -174,7 +174,8 @@ func (c *checkpointer) finish() error {
 	}
 	c.complete, c.named = c.manifest.begin, []uint32{c.manifest.generation}
 	c.last.Store(&written{manifest, c.pages, true})
-	err := errors.Join(c.release(c.manifest.previous+1), c.generations.Retain(c.manifest.generation), c.pages.Unload())
+	needed := min(c.manifest.previous+1, c.manifest.begin) // a cluster's log has to keep its last final entry
+	err := errors.Join(c.release(needed), c.generations.Retain(c.manifest.generation), c.pages.Unload())
 	if err != nil {
 		c.log.Warn("files that a checkpoint has replaced could not be removed; the next one tries again", "error", err)
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"net/http"
 )
 
@@ -15,9 +16,10 @@ var ErrCannotErase = errors.New("it runs muster 1.0, which can't erase; upgrade 
 const erasuresPath = "erasures"
 
 type erasures struct {
-	Last     uint64
-	Purged   bool
-	Projects []string
+	Last          uint64
+	Purged        bool
+	PurgedThrough uint64 // a host of 1.3 leaves it out
+	Projects      []string
 }
 
 // ErasedProjects returns the ids of the projects that the host has erased.
@@ -30,7 +32,7 @@ func (l *Link) ErasedProjects(ctx context.Context) ([]string, error) {
 	return list.Projects, err
 }
 
-// Erase erases the names in a project [SALE-7], and returns the host's journal entry for [Link.Purged]. Repeating it
+// Erase erases the names in a project [SALE-7], and returns the host's journal entry for [Link.PurgedThrough]. Repeating it
 // helps the nodes of an idle cluster to purge their files.
 func (l *Link) Erase(ctx context.Context, p Project) (entry uint64, err error) {
 	var state erasures
@@ -56,19 +58,21 @@ func (l *Link) stopLabels(ctx context.Context, p Project) error {
 	return cmp.Or(err, ErrCannotErase)
 }
 
-// Purged reports whether the files of every node are free of all that was erased up to an entry.
-func (l *Link) Purged(ctx context.Context, entry uint64) (bool, error) {
+// PurgedThrough returns the journal entry up to which the files of every node are free of all that was erased.
+func (l *Link) PurgedThrough(ctx context.Context) (uint64, error) {
+	through := uint64(math.MaxUint64)
 	for node, address := range l.URLs {
 		var state erasures
 		refusal, err := l.callWhileAlive(ctx, node, request{method: http.MethodGet, path: erasuresPath}, &state)
 		switch {
 		case err != nil:
-			return false, fmt.Errorf("node %s can't be asked (%v); start it, or add the host again without it", address, err)
+			return 0, fmt.Errorf("node %s can't be asked (%v); start it, or add the host again without it", address, err)
 		case refusal != nil:
-			return false, fmt.Errorf("node %s: %w", address, ErrCannotErase)
-		case state.Last < entry || !state.Purged:
-			return false, nil
+			return 0, fmt.Errorf("node %s: %w", address, ErrCannotErase)
+		case state.Purged:
+			state.PurgedThrough = state.Last
 		}
+		through = min(through, state.PurgedThrough)
 	}
-	return true, nil
+	return through, nil
 }

@@ -73,15 +73,16 @@ func (r *erasureRound) run(ctx context.Context, list []sale.HostErasure) {
 	}
 }
 
-// checkPurge repeats one erasure to learn the host's newest one, whose purge includes all others.
+// checkPurge finishes the erasures that have left the host's files, also while newer ones keep coming. It repeats one
+// to learn the host's newest entry, which is lower than the noted ones after a restore of the host.
 func (r *erasureRound) checkPurge(ctx context.Context, sent []sale.HostErasure) {
-	entry, err := r.link.Erase(ctx, projectOf(sent[0]))
-	purged := false
+	newest, err := r.link.Erase(ctx, projectOf(sent[0]))
+	through := uint64(0)
 	if err == nil {
-		purged, err = r.link.Purged(ctx, entry)
+		through, err = r.link.PurgedThrough(ctx)
 	}
 	for _, e := range sent {
-		r.note(e, e.Entry, purged, err)
+		r.note(e, e.Entry, err == nil && through >= min(e.Entry, newest), err)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"crypto/ed25519"
 	"crypto/rand"
 	"io"
+	"math"
 	"net/http"
 	"sync"
 	"testing"
@@ -122,11 +123,11 @@ func (s *Server) Sign(message []byte) []byte                      { return ed255
 // FirstPassword differs by project.
 func (s *Server) FirstPassword(project string) string { return "first of " + project }
 
-// Purged is always true: this server has no files.
-func (s *Server) Purged(uint64) bool { return true }
+// PurgedThrough covers all entries: this server has no files.
+func (s *Server) PurgedThrough() uint64 { return math.MaxUint64 }
 
 // Backup writes something: real backups are tested with the real server.
-func (s *Server) Backup(w io.Writer) error {
+func (s *Server) Backup(_ context.Context, w io.Writer) error {
 	_, err := io.WriteString(w, "a backup")
 	return err
 }

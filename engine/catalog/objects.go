@@ -65,6 +65,9 @@ type Object struct {
 // value is empty.
 type Objects struct {
 	kinds [256]objectsOfKind
+
+	bytes   int64 // of the data of all objects
+	written int64 // bytes of data that were set since the last checkpoint began
 }
 
 type objectsOfKind struct {
@@ -88,7 +91,7 @@ type object struct {
 func (t *Objects) find(key ObjectKey) *object { return t.kinds[key.Kind].byID[key.ID] }
 
 // Load stores an object from a checkpoint.
-func (t *Objects) Load(o Object) { t.kinds[o.Key.Kind].put(o).loaded = o.Index }
+func (t *Objects) Load(o Object) { t.put(o).loaded = o.Index }
 
 // Set stores an object from a journal entry. It returns false if the checkpoint
 // already has this version of the object, or a newer one.
@@ -96,21 +99,24 @@ func (t *Objects) Set(o Object) bool {
 	if before := t.find(o.Key); before != nil && o.Index <= before.loaded {
 		return false
 	}
-	k := &t.kinds[o.Key.Kind]
-	stored := k.put(o)
-	if !stored.dirty {
+	t.written += int64(len(o.Data))
+	if stored := t.put(o); !stored.dirty {
 		stored.dirty = true
-		k.dirty++
+		t.kinds[o.Key.Kind].dirty++
 	}
 	return true
 }
 
-func (k *objectsOfKind) put(o Object) *object {
-	id := o.Key.ID
+// Bytes is the size of the data of all objects, and a bound for those that TakeDirty would return.
+func (t *Objects) Bytes() (all, dirty int64) { return t.bytes, min(t.written, t.bytes) }
+
+func (t *Objects) put(o Object) *object {
+	k, id := &t.kinds[o.Key.Kind], o.Key.ID
 	stored := k.byID[id]
 	if stored == nil {
 		stored = k.add(id)
 	}
+	t.bytes += int64(len(o.Data) - len(stored.Data))
 	stored.Object, stored.needs = o, needsOf(o)
 	at, wasLive := slices.BinarySearch(k.live, id)
 	switch {
@@ -170,6 +176,7 @@ func (t *Objects) TakeDirty() []Object {
 	for kind := range t.kinds {
 		n += t.kinds[kind].dirty
 	}
+	t.written = 0
 	changed := make([]Object, 0, n)
 	for kind := range t.kinds {
 		changed = t.kinds[kind].takeDirty(changed)

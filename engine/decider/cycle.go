@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"math"
 	"sync/atomic"
 	"time"
 
@@ -87,11 +88,27 @@ type Stats struct {
 	Erasure       atomic.Uint64 // journal index of the last durable erasure
 	Devices       atomic.Uint64 // rows of the device table
 	Uncounted     atomic.Uint64 // refused handshakes beyond what could be counted one by one
-	left          atomic.Uint64 // see Decider.DiskLow
+
+	// Released is the journal index of the checkpoint before the last, 0 if that was before the start. The journal need
+	// not keep the entries up to it.
+	Released        atomic.Uint64
+	GenerationBytes atomic.Int64 // what a checkpoint of everything takes on the disk
+	Held            atomic.Bool  // a checkpoint is due, and the disk has no room for it
+
+	room    atomic.Int64 // see LimitCheckpoints
+	diskLow atomic.Bool
+}
+
+// LimitCheckpoints says how many bytes a checkpoint may take: Badger does not survive a full disk. While the disk is
+// low, no devices are served, so a checkpoint need not be spread. Any goroutine may call it.
+func (s *Stats) LimitCheckpoints(room int64, diskLow bool) {
+	s.room.Store(room)
+	s.diskLow.Store(diskLow)
 }
 
 func newStats() *Stats {
 	s := &Stats{}
+	s.room.Store(math.MaxInt64)
 	s.BatchSize.lowest = lowestRequests
 	s.CommitSeconds.lowest = lowestSeconds
 	s.CopySeconds.lowest = lowestSeconds
@@ -250,15 +267,13 @@ func (y *Cycle) publish() {
 	y.Stats.Index.Store(y.core.Index())
 	y.Stats.Erasure.Store(y.core.LastErasure())
 	y.Stats.Devices.Store(uint64(y.core.Streams()))
+	y.Stats.GenerationBytes.Store(y.core.CheckpointBytes(true))
 }
 
 // stepCheckpoint starts a pass when one is due, or moves the one under way on.
 func (y *Cycle) stepCheckpoint() {
 	if !y.checkpointing {
-		if y.held() {
-			return
-		}
-		if y.checkpointDue() {
+		if y.checkpointDue() && y.fits() {
 			y.beginCheckpoint()
 		}
 		return
@@ -268,21 +283,26 @@ func (y *Cycle) stepCheckpoint() {
 	}
 }
 
-// checkpointRoom is what a checkpoint may take beside the state.
-const checkpointRoom = 256 << 20
+// fits reports whether the disk has room for a checkpoint that begins now.
+func (y *Cycle) fits() bool {
+	room := y.room.Load()
+	fits := y.core.CheckpointBytes(true) <= room || !y.whole() && y.core.CheckpointBytes(false) <= room
+	y.Held.Store(!fits)
+	return fits
+}
 
-// held says that there may be no room for a checkpoint. Where there is, one has to be made on a nearly full disk too: it
-// releases the journal, which grows on while this node follows another one.
-func (y *Cycle) held() bool {
-	left := y.left.Load()
-	return left != 0 && left < uint64(y.core.StateBytes())+checkpointRoom
+// whole reports whether the next checkpoint writes a new generation.
+func (y *Cycle) whole() bool {
+	erased := y.core.LastErasure() > y.Stats.PassIndex.Load() // older versions of pages have the erased names
+	return y.checkpoint.Whole() || y.renewing || erased
 }
 
 // Renew begins a checkpoint of everything, unless one is under way: files of the last one are gone.
 func (y *Cycle) Renew() { y.renewing = !y.checkpointing }
 
-// Hasten begins a checkpoint if there are new entries, or speeds up the one under way. A large state keeps its pace.
-func (y *Cycle) Hasten() { y.hastened = y.Stats.Index.Load() > y.Stats.PassIndex.Load() }
+// Hasten begins a checkpoint if that lets the journal release more, or speeds up the one under way. A large state keeps
+// its pace.
+func (y *Cycle) Hasten() { y.hastened = y.Stats.Index.Load() > y.Stats.Released.Load() }
 
 func (y *Cycle) checkpointDue() bool {
 	since := time.Duration(y.now() - y.lastPass)
@@ -310,7 +330,7 @@ func (y *Cycle) ahead() bool {
 	if spent < 0 { // the clock went back: it says nothing
 		return false
 	}
-	if y.hastened && y.core.StateBytes() < spreadBytes {
+	if y.hastened && y.core.StateBytes() < spreadBytes || y.diskLow.Load() {
 		return false
 	}
 	passed, of := y.core.Tables().Progress()
@@ -331,8 +351,7 @@ func (y *Cycle) beginCheckpoint() {
 	y.checkpointing, y.lastBytes, y.lastPass = true, y.written, y.now()
 	y.Stats.Begun.Add(1)
 	start := time.Now()
-	erased := y.core.LastErasure() > y.Stats.PassIndex.Load() // older versions of pages have the erased names
-	y.checkpoint.Begin(y.core.BeginCheckpoint(y.checkpoint.Whole() || y.renewing || erased))
+	y.checkpoint.Begin(y.core.BeginCheckpoint(y.whole()))
 	y.renewing = false
 	y.Stats.CopySeconds.Observe(time.Since(start).Seconds())
 }
@@ -375,7 +394,7 @@ func (y *Cycle) passDone(err error) {
 	}
 	y.Stats.FailedPasses.Store(0)
 	y.Stats.Passes.Add(1)
-	y.Stats.PassIndex.Store(y.core.Tables().PassIndex())
+	y.Stats.Released.Store(y.Stats.PassIndex.Swap(y.core.Tables().PassIndex()))
 }
 
 // Finish ends the pass under way and writes a last checkpoint. It calls behind
@@ -391,7 +410,7 @@ func (y *Cycle) Finish(behind func()) error {
 
 // lastNeeded reports whether the journal has something that no checkpoint has.
 func (y *Cycle) lastNeeded() bool {
-	return y.err == nil && !y.held() && (y.written > y.lastBytes || y.passErr != nil || y.renewing)
+	return y.err == nil && (y.written > y.lastBytes || y.passErr != nil || y.renewing) && y.fits()
 }
 
 func (y *Cycle) finishPass(behind func()) {

@@ -317,10 +317,6 @@ func (d *Decider) Between(f func(*Cycle) error) {
 	}
 }
 
-// DiskLow says how many bytes a nearly full disk has left, 0 while there is enough: no checkpoint begins that may not
-// fit. Any goroutine may call it.
-func (d *Decider) DiskLow(left uint64) { d.Stats.left.Store(left) }
-
 // Limits of the decider.
 const (
 	// denialsMax bounds the refused handshakes that wait to be counted.

@@ -72,6 +72,16 @@ func (s *Set) Pages() (n int) {
 	return n
 }
 
+// Dirty is how many pages the next pass would copy.
+func (s *Set) Dirty() (n int) {
+	for _, t := range s.tables {
+		for _, word := range t.dirty {
+			n += bits.OnesCount64(word)
+		}
+	}
+	return n
+}
+
 // MarkAll makes the next pass copy every page.
 func (s *Set) MarkAll() {
 	for _, t := range s.tables {

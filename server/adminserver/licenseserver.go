@@ -5,7 +5,6 @@ import (
 	"crypto/ed25519"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"os"
 	"strings"
@@ -51,44 +50,18 @@ func (s licenseServer) Condition() admin.Condition { return s.condition() }
 func (s licenseServer) DiskLow() bool { return s.server.Disk.Low.Load() }
 
 func (s licenseServer) CheckpointFails() bool {
-	return s.serving.Load() && s.server.Decider.Stats.FailedPasses.Load() > 0
-}
-
-func (s licenseServer) Backup(w io.Writer) error {
-	if !s.awaitPurge() {
-		s.server.Log.Warn("this backup may contain data that was deleted shortly before; take another one later")
+	if !s.serving.Load() {
+		return false
 	}
-	return s.server.Dir.Backup(w, s.server.Store, time.Now(), s.between)
-}
-
-// purgeWait is how long a backup waits for deleted data to leave the files. Clients wait a minute for the first byte.
-const purgeWait = 45 * time.Second
-
-// awaitPurge reports whether the files are free of deleted data [OPS-7]. It does not wait for a purge that can't go on.
-func (s licenseServer) awaitPurge() bool {
-	erasure, until := s.server.Decider.Stats.Erasure.Load(), time.Now().Add(purgeWait)
-	for !s.Purged(erasure) && s.condition().State != admin.StateNotServing && time.Now().Before(until) {
-		time.Sleep(100 * time.Millisecond)
-	}
-	return s.Purged(erasure)
+	stats := s.server.Decider.Stats
+	return stats.FailedPasses.Load() > 0 || stats.Held.Load() && !s.DiskLow()
 }
 
 func (s licenseServer) FirstPassword(project string) string {
 	return s.server.Identity.FirstPassword(project)
 }
 
-func (s licenseServer) Purged(erasure uint64) bool { return s.server.Store.Purged(erasure) }
-
-// between runs f while nothing is written to the journal.
-func (s licenseServer) between(f func()) error {
-	if r := s.config.Replica; r != nil {
-		return r.Between(f)
-	}
-	return s.server.Decider.Do(context.Background(), func(*engine.Core) error {
-		f()
-		return nil
-	})
-}
+func (s licenseServer) PurgedThrough() uint64 { return s.server.Store.PurgedThrough() }
 
 func (s licenseServer) Now() int64 { return s.server.Clock.Now() }
 

@@ -40,7 +40,9 @@ type Parts struct {
 
 	Store   *storage.Store // nil until the state is recovered, like Decider
 	Decider *decider.Decider
-	Purging atomic.Bool // erased data leaves the files once further entries come
+
+	Purging    atomic.Bool // erased data leaves the files once further entries come
+	PurgeFails atomic.Bool // it stays until the operator acts
 }
 
 // Disk is how much room there is for the data directory.

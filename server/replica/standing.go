@@ -177,6 +177,12 @@ func (f clusterFile) refuseRecovery(ctx context.Context, peer cluster.Peer, run 
 		peer.Address)
 }
 
+// GetsEntries says whether this node has a leader, or is one.
+func (r *Replica) GetsEntries() bool {
+	_, hasLeader := r.leader()
+	return hasLeader && r.replacedBy.Load() == nil
+}
+
 // Serves says whether this node is the one that devices should find.
 func (r *Replica) Serves() bool {
 	return r.leads.Load() && r.replacedBy.Load() == nil && !r.isRemoved.Load()

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"math"
 	"net"
 	"net/http"
 	"sync"
@@ -251,7 +252,11 @@ func (w *Witness) maintain(ctx context.Context) error {
 		}
 	}
 	w.connections.Know(w.file.Peers)
-	if free, err := w.free(); err == nil && free < w.config.DiskFloor {
+	free, unknown := w.free()
+	if unknown != nil {
+		free = math.MaxInt64
+	}
+	if free < w.config.DiskFloor {
 		w.log.Warn("the disk is nearly full: this witness keeps the newest changes only; a node that is away for long may need the other full node to come back", "free", free)
 		below = newest
 	}
@@ -264,7 +269,7 @@ func (w *Witness) maintain(ctx context.Context) error {
 		w.renewed = time.Now()
 		w.connections.Renew(w.file.Starts)
 	}
-	step, purgeErr := w.keeps.Purge()
+	step, purgeErr := w.keeps.Purge(int64(min(free, math.MaxInt64)))
 	w.purging.Store(step == storage.PurgeEntry)
 	if err = errors.Join(err, purgeErr, w.keeps.Release(below)); err != nil {
 		w.log.Warn("the witness could not be brought up to date; it is tried again", "error", err)

@@ -65,7 +65,7 @@ var plants = []plant{
 	},
 	{
 		"journal released too early", "storage/checkpoint.go",
-		"c.release(c.manifest.previous+1)", "c.release(c.manifest.begin+1000)",
+		"c.release(needed)", "c.release(needed+1000)",
 	},
 	{
 		"a resent change counts again", "engine/stream.go",

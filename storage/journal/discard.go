@@ -6,8 +6,8 @@ import (
 	"math"
 )
 
-// Discard prepares the removal of all entries so far from the disk. An Append soon begins a new segment, and Release
-// deletes the files of the earlier ones instead of keeping them for reuse. Any goroutine may call it.
+// Discard makes Release delete the files of all segments so far, instead of keeping them for reuse. It deletes the
+// files that wait for reuse. Any goroutine may call it.
 func (j *Journal) Discard() error {
 	j.releasing.Lock()
 	defer j.releasing.Unlock()
@@ -18,9 +18,22 @@ func (j *Journal) Discard() error {
 		}
 	}
 	j.discarded.Store(j.newest().number)
-	j.spare.allow(math.MaxInt64)
 	return nil
 }
+
+// EndSegment makes an Append begin a new segment as soon as one is ready. That takes up to SegmentBytes on the disk.
+// Any goroutine may call it.
+func (j *Journal) EndSegment() {
+	j.ending.Store(j.newest().number)
+	j.spare.allow(math.MaxInt64)
+}
+
+// Ending reports whether EndSegment waits for an Append. It is false again if the new segment could not be made.
+// Any goroutine may call it.
+func (j *Journal) Ending() bool { return j.ending.Load() == j.newest().number }
+
+// SegmentBytes returns the size of new segments.
+func (j *Journal) SegmentBytes() int64 { return j.opt.SegmentBytes }
 
 // SegmentStart returns the index of the first entry of the newest segment. Any goroutine may call it.
 func (j *Journal) SegmentStart() uint64 { return j.newest().first }
@@ -31,17 +44,14 @@ func (j *Journal) newest() segment {
 	return j.segments[len(j.segments)-1]
 }
 
-// leaveDiscarded ends a discarded segment once the next one is ready, so that no answer waits for its zeros.
-func (j *Journal) leaveDiscarded() error {
-	if j.active.number > j.discarded.Load() || j.at.index < j.active.first {
-		return nil
-	}
-	j.spare.allow(math.MaxInt64)
-	if !j.opt.Inline && len(j.spare.made) == 0 {
+// endEarly carries EndSegment out once the next segment is ready, so that no answer waits for its zeros.
+func (j *Journal) endEarly() error {
+	if j.ending.Load() != j.active.number || j.at.index < j.active.first || !j.spare.hurry(j.active.number+1) {
 		return nil
 	}
 	err := j.roll()
 	if errors.Is(err, ErrNoSegment) { // the entry still fits into this one
+		j.ending.Store(0)
 		return nil
 	}
 	return err

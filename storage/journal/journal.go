@@ -31,6 +31,7 @@ type Journal struct {
 	last    atomic.Uint64
 
 	discarded atomic.Uint64 // number of the newest segment that Discard has given up
+	ending    atomic.Uint64 // number of the segment that EndSegment ends, 0: none
 
 	releasing sync.Mutex // one Release at a time
 	mu        sync.Mutex // guards what follows
@@ -80,7 +81,7 @@ func (j *Journal) write(kind uint8, index, term uint64, unixNano int64, body []b
 			return 0, err
 		}
 	} else if kind != KindSeal {
-		if err := j.leaveDiscarded(); err != nil {
+		if err := j.endEarly(); err != nil {
 			return 0, err
 		}
 	}

@@ -135,6 +135,15 @@ func (s *spare) take(number uint64) (File, error) {
 	return result.file, result.err
 }
 
+// hurry has the segment of that number filled without pauses, and reports whether take would find it done.
+func (s *spare) hurry(number uint64) bool {
+	if !s.pending { // the last try has failed
+		s.begin(number)
+	}
+	s.allow(math.MaxInt64)
+	return s.opt.Inline || len(s.made) > 0
+}
+
 func (s *spare) wait() made {
 	s.allow(math.MaxInt64)
 	result := <-s.made
