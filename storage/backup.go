@@ -208,17 +208,11 @@ func (b *backup) addState(s *Store) error {
 }
 
 func (b *backup) addPages(db *badgerPages) error {
-	db.using.RLock()
-	opened, err := db.use()
 	parts := &partWriter{b: b}
-	if err == nil {
-		_, err = opened.Backup(parts, 0)
+	if err := db.backUp(parts); err != nil {
+		return err
 	}
-	db.using.RUnlock()
-	if err == nil {
-		err = parts.flush()
-	}
-	return errors.Join(err, db.Unload())
+	return parts.flush()
 }
 
 // partWriter makes files of a stream whose size is not known before.

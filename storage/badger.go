@@ -6,8 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"io"
 	"log/slog"
 	"os"
+	"runtime"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -86,6 +88,11 @@ func openBadger(path string, log *slog.Logger) (*badgerPages, error) {
 func (db *badgerPages) use() (*badger.DB, error) {
 	db.opening.Lock()
 	defer db.opening.Unlock()
+	return db.open()
+}
+
+// open is use for a caller that holds opening.
+func (db *badgerPages) open() (*badger.DB, error) {
 	if db.db != nil || db.lost != nil {
 		return db.db, db.lost
 	}
@@ -95,7 +102,20 @@ func (db *badgerPages) use() (*badger.DB, error) {
 	if _, err := unlistTables(db.path); err != nil {
 		return nil, db.failed(err)
 	}
-	opened, err := badger.Open(badger.DefaultOptions(db.path).
+	opened, err := badger.Open(db.options())
+	if err != nil {
+		return nil, db.failed(err) // it has cleaned up
+	}
+	if err := db.failed(nil); err != nil {
+		return nil, errors.Join(err, opened.Close())
+	}
+	db.db = opened
+	db.mapped.Store(0)
+	return opened, nil
+}
+
+func (db *badgerPages) options() badger.Options {
+	return badger.DefaultOptions(db.path).
 		WithSyncWrites(true).
 		WithCompression(options.None).
 		WithBlockCacheSize(0).
@@ -110,16 +130,36 @@ func (db *badgerPages) use() (*badger.DB, error) {
 		WithValueLogFileSize(reopenBytes).
 		WithDetectConflicts(false).
 		WithMetricsEnabled(false).
-		WithLogger(db.log))
+		WithLogger(db.log)
+}
+
+// backUp writes Badger's backup stream. It needs no room on the disk.
+func (db *badgerPages) backUp(w io.Writer) error {
+	db.using.RLock()
+	opened, done, err := db.useToRead()
+	if err == nil {
+		_, err = opened.Backup(w, 0)
+		err = errors.Join(err, done())
+	}
+	db.using.RUnlock()
+	return errors.Join(err, db.Unload())
+}
+
+// useToRead returns the open Badger, or else one that creates no file, and a function that ends its use. A checkpoint
+// may open another Badger beside the latter, since it only adds files. Windows would refuse that: Badger truncates its
+// last value log when it opens, and the file is mapped.
+func (db *badgerPages) useToRead() (opened *badger.DB, done func() error, err error) {
+	db.opening.Lock()
+	defer db.opening.Unlock()
+	if db.db != nil || db.lost != nil || runtime.GOOS == "windows" {
+		opened, err = db.open()
+		return opened, func() error { return nil }, err
+	}
+	opened, err = badger.Open(db.options().WithReadOnly(true).WithBypassLockGuard(true))
 	if err != nil {
-		return nil, db.failed(err) // it has cleaned up
+		return nil, nil, db.failed(err)
 	}
-	if err := db.failed(nil); err != nil {
-		return nil, errors.Join(err, opened.Close())
-	}
-	db.db = opened
-	db.mapped.Store(0)
-	return opened, nil
+	return opened, opened.Close, nil
 }
 
 // failed adds what Badger has only logged to the error of a call: it goes on after a

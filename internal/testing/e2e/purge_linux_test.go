@@ -4,6 +4,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -57,7 +58,7 @@ func newSmallSite(t *testing.T, nodes int) *smallSite {
 		o.Dir = filepath.Join(o.Dir, bench.NodeName(0))
 		server, err := bench.StartServer(t.Context(), o)
 		must(t, err)
-		t.Cleanup(server.Kill)
+		t.Cleanup(func() { server.Kill() }) // also after a restart
 		s.servers = []*bench.Server{server}
 	} else {
 		c, err := bench.StartCluster(t.Context(), o, nodes)
@@ -133,7 +134,9 @@ func (s *smallSite) fill(left int64) (undo func()) {
 	f, err := os.Create(filepath.Join(s.servers[0].Dir, "other"))
 	must(s.t, err)
 	defer f.Close()
-	must(s.t, unix.Fallocate(int(f.Fd()), 0, 0, s.free(s.servers[0])-left))
+	proof.Until(s.t, "the volume is filled", func() bool { // the server may write at the same time
+		return unix.Fallocate(int(f.Fd()), 0, 0, s.free(s.servers[0])-left) == nil
+	})
 	return func() { must(s.t, os.Remove(f.Name())) }
 }
 
@@ -212,4 +215,21 @@ func TestPurgeOnAFullDisk(t *testing.T) {
 		t.Errorf("the backup has a deleted label, or the disk is not low; want a purge below the floor")
 	}
 	s.wantNoLabels()
+}
+
+// A backup needs no room in the data directory.
+func TestBackupOfAFullDisk(t *testing.T) {
+	s := newSmallSite(t, 1)
+	server := s.servers[0]
+	must(t, s.scanner.Report(t.Context(), client.Count{Module: "QR", Count: 7}))
+	must(t, server.Stop(time.Minute)) // the state is in a checkpoint
+	must(t, server.Restart(server.Options()))
+	s.fill(0)
+	proof.Until(t, "the disk is low", s.diskLow)
+	file, restored := filepath.Join(t.TempDir(), "backup"), filepath.Join(t.TempDir(), "data")
+	for _, args := range [][]string{{"backup", file, "--data", server.DataDir()}, {"restore", file, "--data", restored}} {
+		if out, err := exec.Command(built(t), args...).CombinedOutput(); err != nil {
+			t.Fatalf("%s: %v\n%s", args[0], err, out)
+		}
+	}
 }
