@@ -31,7 +31,7 @@ func (c *Config) divideFiles(limit uint64) (fileBudget, error) {
 	if limit == 0 {
 		return fileBudget{c.ConnectionsMax, parts.AdminFilesMax, 0}, nil
 	}
-	fixed := storageFiles + front.LoopFiles*c.Loops + c.UDPLoops
+	fixed := storageFiles + front.LoopFiles()*c.Loops + c.UDPLoops
 	left := int(min(limit, 1<<30)) - fixed
 	if left+storageFiles < startFiles {
 		return fileBudget{}, fmt.Errorf("the limit of open files is too low: it is %d, and the server needs at least %d; "+

@@ -16,7 +16,7 @@ func TestAllAddressesWithIPv6Only(t *testing.T) {
 	if _, err := exec.LookPath("ip"); err != nil {
 		t.Skip("ip (iproute2) is not installed")
 	}
-	const script = `ip link set lo up && echo 1 >/proc/sys/net/ipv6/bindv6only && exec "$0" -test.run='^TestAllAddresses$' -test.v`
+	const script = `ip link set lo up && echo 1 >/proc/sys/net/ipv6/bindv6only && exec "$0" -test.run='^TestAllAddresses' -test.skip=IPv6Only -test.v`
 	again := exec.Command("sh", "-c", script, os.Args[0])
 	again.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET}
 	if out, err := again.CombinedOutput(); err != nil {

@@ -6,7 +6,6 @@ import (
 	"context"
 	"net"
 	"os"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -32,7 +31,7 @@ func reservePort(address string) (net.Listener, error) {
 	return l, nil
 }
 
-// gnetAddresses are the addresses on which each loop listens. Package net serves IPv4 on [::] too. gnet does that only
+// gnetAddresses are the addresses on which the loops listen. Package net serves IPv4 on [::] too. gnet does that only
 // for an address without a host, and only where it is the system's default (v2.10.0, GetTCPSockAddr).
 type gnetAddresses []string
 
@@ -47,41 +46,29 @@ func addressesFor(a *net.TCPAddr) gnetAddresses {
 	return gnetAddresses{"0.0.0.0:" + port, "[::]:" + port}
 }
 
-func (list gnetAddresses) urls() (urls []string) {
-	for _, address := range list {
-		urls = append(urls, "tcp://"+address)
-	}
-	return urls
-}
+func urlOf(address string) string { return "tcp://" + address }
 
-// forget frees the engine that began last. gnet keeps it, and with it the whole server, until this call (v2.10.0).
+// forget frees the engines that began last. gnet keeps them, and with them the whole server, until this call (v2.10.0).
 func (list gnetAddresses) forget() {
-	for _, url := range list.urls() {
-		_ = gnet.Stop(context.Background(), url) //lint:ignore SA1019 nothing else forgets an engine
+	for _, address := range list {
+		_ = gnet.Stop(context.Background(), urlOf(address)) //lint:ignore SA1019 nothing else forgets an engine
 	}
 }
 
-// listeners are duplicates of the descriptors on which an engine listens. They are no [os.File], whose poller would
-// wake up for each connection.
-type listeners []int
+// loopCopies is how many event loops run for each one of [Config.Loops], at most: one for each address.
+func loopCopies() int { return len(addressesFor(&net.TCPAddr{IP: net.IPv6unspecified})) }
 
-func duplicateListeners(e gnet.Engine, addresses gnetAddresses) (list listeners, err error) {
-	for _, address := range addresses {
-		fd, err := e.DupListener("tcp", address)
-		if err != nil {
-			list.close()
-			return nil, err
-		}
-		list = append(list, fd)
-	}
-	return list, nil
-}
+// listener is a duplicate of the descriptor on which an engine listens. It is no [os.File], whose poller would wake up
+// for each connection.
+type listener int
 
-// haveBacklog says whether a connection waits to be accepted.
-func (list listeners) haveBacklog() bool { return slices.ContainsFunc(list, isReadable) }
+const noListener listener = -1
 
-func (list listeners) close() {
-	for _, fd := range list {
-		_ = unix.Close(fd)
+// hasBacklog says whether a connection waits to be accepted.
+func (l listener) hasBacklog() bool { return isReadable(int(l)) }
+
+func (l listener) close() {
+	if l != noListener {
+		_ = unix.Close(int(l))
 	}
 }

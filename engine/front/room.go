@@ -160,9 +160,9 @@ func (e *eviction) Run(context.Context) error {
 	return nil
 }
 
-// LoopFiles are the open files of an event loop: its poller, its wake-up, its listener with a duplicate, and two
-// connections in excess, since gnet closes one at the end of the next poll.
-const LoopFiles = 6
+// LoopFiles are the open files for each one of [Config.Loops]. An event loop has six: its poller, its wake-up, its
+// listener with a duplicate, and two connections in excess, since gnet closes one at the end of the next poll.
+func LoopFiles() int { return 6 * loopCopies() }
 
 // excessMax bounds the connections beyond a limit that wait for another loop to make room. A small port has few files
 // to spare.

@@ -10,6 +10,7 @@ import (
 	"log/slog"
 	"net"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -39,13 +40,15 @@ func (gnetSockets) serve(ctx context.Context, p *Port, address string) error {
 	defer running.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	for range p.config.Loops {
-		e := &gnetEngine{port: p, addresses: addresses, ctx: ctx, started: make(chan error, 1)}
+	for _, address := range slices.Repeat(addresses, p.config.Loops) {
+		e := &gnetEngine{port: p, address: address, ctx: ctx, started: make(chan error, 1), listener: noListener}
 		running.Go(e.keepRunning)
 		if err := <-e.started; err != nil {
 			return err
 		}
-		_ = reserved.Close() // the first loop holds the port now
+		if address == addresses[len(addresses)-1] {
+			_ = reserved.Close() // the first loops hold the port now
+		}
 	}
 	p.listens()
 	<-ctx.Done()
@@ -54,14 +57,17 @@ func (gnetSockets) serve(ctx context.Context, p *Port, address string) error {
 
 // gnetEngine runs one event loop as an engine of its own. gnet ends an engine at nearly every error of accept (v2.10.0,
 // acceptor_unix.go). Then only this loop loses its connections, whose devices send again what was not answered.
+//
+// An engine has one address. If a second one can't be opened, gnet leaves the first listening (v2.10.0, createListeners),
+// and nobody would serve the connections that the kernel gives to it.
 type gnetEngine struct {
 	gnet.BuiltinEventEngine
-	port      *Port
-	addresses gnetAddresses
-	ctx       context.Context // ends the engine for good
-	started   chan error      // the result of the first start
-	ran       bool            // that start has succeeded
-	listeners listeners       // hold the port from one run to the next
+	port     *Port
+	address  string
+	ctx      context.Context // ends the engine for good
+	started  chan error      // the result of the first start
+	ran      bool            // that start has succeeded
+	listener listener        // holds the port from one run to the next
 
 	// Of one run.
 	loop    *loop // nil until the first connection
@@ -71,7 +77,7 @@ type gnetEngine struct {
 
 // keepRunning starts the engine, and starts it again whenever it ends by itself.
 func (e *gnetEngine) keepRunning() {
-	defer func() { e.listeners.close() }()
+	defer func() { e.listener.close() }()
 	for pauses := (accept.Pauses{}); ; {
 		served, err := e.run()
 		if !e.ran {
@@ -95,7 +101,7 @@ func (e *gnetEngine) keepRunning() {
 // run runs the engine until it ends, and says whether it had a connection.
 func (e *gnetEngine) run() (served bool, err error) {
 	e.loop, e.bootErr, e.unwatch = nil, nil, nil
-	err = gnet.Rotate(e, e.addresses.urls(), gnet.WithNumEventLoop(1), gnet.WithReusePort(true), gnet.WithReuseAddr(true),
+	err = gnet.Run(e, urlOf(e.address), gnet.WithNumEventLoop(1), gnet.WithReusePort(true), gnet.WithReuseAddr(true),
 		gnet.WithTCPNoDelay(gnet.TCPNoDelay), gnet.WithTicker(!e.ran), gnet.WithLogger(gnetLog{e.port}))
 	if e.unwatch != nil {
 		e.unwatch()
@@ -106,15 +112,15 @@ func (e *gnetEngine) run() (served bool, err error) {
 	return e.loop != nil, cmp.Or(err, e.bootErr)
 }
 
-// OnBoot implements gnet.EventHandler. The listeners are open.
+// OnBoot implements gnet.EventHandler. The listener is open.
 func (e *gnetEngine) OnBoot(engine gnet.Engine) gnet.Action {
-	list, err := duplicateListeners(engine, e.addresses)
+	fd, err := engine.DupListener("tcp", e.address)
 	if err != nil {
 		e.bootErr = err
 		return gnet.Shutdown
 	}
-	e.listeners.close()
-	e.listeners = list
+	e.listener.close()
+	e.listener = listener(fd)
 	e.unwatch = context.AfterFunc(e.ctx, func() { _ = engine.Stop(e.ctx) }) // with an ended context, it does not wait
 	return gnet.None
 }
@@ -136,7 +142,7 @@ func (e *gnetEngine) OnOpen(g gnet.Conn) ([]byte, gnet.Action) {
 	c := e.loop.opened(gnetWire{g, e.port}, g.RemoteAddr())
 	g.SetContext(c)
 	c.admitOrRefuse()
-	e.loop.accepted(e.listeners.haveBacklog())
+	e.loop.accepted(e.listener.hasBacklog())
 	return nil, gnet.None
 }
 

@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"maps"
 	"net"
@@ -275,6 +276,49 @@ func TestFailedAccept(t *testing.T) {
 	}
 	if len(p.Ended()) > 0 || countLoops(p) != 1 {
 		t.Errorf("the port has %d errors and %d loops, want 0 and 1", len(p.Ended()), countLoops(p))
+	}
+}
+
+// A loop that starts again with a single free file leaves no listener behind that nobody serves.
+// TestAllAddressesWithIPv6Only runs this with two addresses.
+func TestAllAddressesAfterShortage(t *testing.T) {
+	p := startPort(t, ":0")
+	record, answer := stranger()
+	address := fmt.Sprint("127.0.0.1:", p.Addr().(*net.TCPAddr).Port)
+	dial := func() net.Conn {
+		c, err := net.Dial("tcp4", address)
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { c.Close() })
+		_ = c.SetDeadline(time.Now().Add(10 * time.Second))
+		return c
+	}
+	dial()
+	var restore func()
+	onLoop(t, p, func(*conn) {
+		dial()
+		restore = limitFiles(t, 0)
+	})
+	proof.Until(t, "accept and a new start have failed", func() bool { return p.Stats.AcceptErrors.Load() >= 2 })
+	restore()
+	lowestFree, err := unix.Dup(0)
+	if err = errors.Join(err, unix.Close(lowestFree)); err != nil {
+		t.Fatal(err)
+	}
+	restore, failed := limitFiles(t, uint64(lowestFree+1)), p.Stats.AcceptErrors.Load()
+	proof.Until(t, "further starts have failed", func() bool { return p.Stats.AcceptErrors.Load() >= failed+2 })
+	restore()
+	proof.Until(t, "the loop serves again", func() bool {
+		if c, err := net.Dial("tcp4", address); err == nil { // the duplicate of the old listener resets some
+			t.Cleanup(func() { c.Close() })
+		}
+		return p.Stats.Connections.Load() > 0
+	})
+	for range 20 {
+		c := dial()
+		mustSend(t, c, record)
+		mustReceive(t, c, answer)
 	}
 }
 

@@ -296,3 +296,6 @@ func (c *netConn) Close() error {
 	}
 	return c.Conn.Close()
 }
+
+// loopCopies is how many event loops run for each one of [Config.Loops].
+func loopCopies() int { return 1 }
