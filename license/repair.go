@@ -176,6 +176,9 @@ func (fr *frame) find(text string) (at place, bad *Error) {
 	if fr.last == "" {
 		at.last = number
 	}
+	if at.last == 0 && strings.Contains(visible(text), fr.last) {
+		return at, fault(Syntax, "", "the line %q is damaged; get the file again as an attachment", fr.last)
+	}
 	if at.first == 0 || at.last == 0 {
 		return at, fr.short
 	}

@@ -112,6 +112,14 @@ func TestSignedTextAboveItsSizeIsRefused(t *testing.T) {
 
 func linesLost(name string) bool { return name == "in one line" || name == "some line breaks lost" }
 
+// A file whose last line is joined to another is not called cut short.
+func TestJoinedLastLineIsNamed(t *testing.T) {
+	text := strings.Replace(string(mustSign(t, mailedFile(t))), "\n"+endLine, " "+endLine, 1)
+	if _, bad := licenseFrame.cut(text); bad == nil || !strings.Contains(bad.Error(), "is damaged") {
+		t.Errorf("%v, want that the line is damaged", bad)
+	}
+}
+
 // A file with comments is restored too: they are signed. [FILE-1]
 func TestCommentedFileIsRestored(t *testing.T) {
 	f := exampleFile(t)
@@ -239,8 +247,10 @@ func FuzzMail(f *testing.F) {
 		f.Add([]byte{byte(i)}, byte(i), byte(i))
 		f.Add([]byte{byte(i), byte(i + 1), byte(i + 5)}, byte(i), byte(0))
 	}
-	f.Add([]byte{14, 7, 11}, byte(0), byte(4)) // in one line, with spaces of another kind
-	f.Add([]byte("9yX"), byte(7), byte(7))     // damaged, quoted, in one line, and broken again
+	f.Add([]byte{14, 7, 11}, byte(0), byte(4))         // in one line, with spaces of another kind
+	f.Add([]byte("9yX"), byte(7), byte(7))             // damaged, quoted, in one line, and broken again
+	f.Add([]byte("\x13)\xdf"), byte(0x60), byte(0x95)) // damaged, and the last line is joined to another
+	f.Add([]byte("a!9"), byte(6), byte(0))             // that line again, quoted-printable and quoted
 	file := mailedFile(f)
 	signed := mustSign(f, file)
 	ring := ringOf(f, acmeKey())
@@ -255,7 +265,7 @@ func FuzzMail(f *testing.F) {
 			named := d.told != "" && strings.Contains(err.Error(), d.told)
 			lost := d.name == "one letter in another encoding" && strings.HasPrefix(e.name, "UTF-16")
 			// Lost line ends are guessed, and only a right signature confirms the guess.
-			unconfirmed := d.told != "" && len(chain) > 1 && strings.Contains(name, "in one line")
+			unconfirmed := d.told != "" && len(chain) > 1 && (strings.Contains(name, "in one line") || strings.Contains(name, "breaks lost"))
 			if undoable && !named && !lost && !unconfirmed {
 				t.Fatalf("%s, then %s: %v; want %q\n%s", d.name, name, err, d.told, text)
 			}
@@ -282,6 +292,9 @@ func mangled(text string, chain []byte) (out, name string, undoable bool) {
 		}
 		if m.name == "broken lines" && times["quoted"]*times["HTML escapes"] > 0 {
 			undoable = false // a quotation mark may be broken off its line
+		}
+		if linesLost(m.name) && len(chain) > 2 {
+			undoable = false // lost line ends are guessed, and several other changes can mislead the guess
 		}
 		if times["quoted-printable"] > 0 {
 			undoable = undoable && afterQuotedPrintable(m.name, times)
