@@ -26,6 +26,7 @@ import (
 	"muster/internal/cli"
 	"muster/internal/examples"
 	"muster/internal/input"
+	"muster/internal/logqueue"
 	"muster/internal/remote"
 	"muster/internal/terminal"
 	"muster/license"
@@ -58,7 +59,13 @@ func Run(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	if err == nil {
 		return exitOK
 	}
-	fmt.Fprintf(terminal.Wrapping(stderr), "muster-vendor: %s\n", input.WithoutKeys(err))
+	stderr = terminal.Wrapping(stderr)
+	if command.Name() == "serve" { // a stalled reader must not keep it from ending
+		log := logqueue.New(stderr)
+		defer log.Close()
+		stderr = log
+	}
+	fmt.Fprintf(stderr, "muster-vendor: %s\n", input.WithoutKeys(err))
 	if usage := (usageError{}); p.started && !errors.As(err, &usage) && !errors.As(err, new(remote.UsageError)) {
 		return exitFailed
 	}

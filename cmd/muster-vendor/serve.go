@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"log/slog"
 	"net/netip"
@@ -22,6 +23,7 @@ import (
 	"muster/activation/signer"
 	"muster/activation/store"
 	"muster/internal/input"
+	"muster/internal/logqueue"
 	"muster/internal/memory"
 	"muster/internal/owner"
 	"muster/internal/systemd"
@@ -81,7 +83,6 @@ The staff's port belongs inside your network. The customers' port has their port
 
 // complete reads what the flags name.
 func (p *program) complete(s *serving) (err error) {
-	s.Now, s.Log = time.Now, slog.New(slog.NewTextHandler(p.stderr, nil))
 	for _, text := range s.proxies {
 		network, err := netip.ParsePrefix(text)
 		if err != nil {
@@ -149,6 +150,11 @@ func (p *program) servingPassphrase(s *serving) ([]byte, error) {
 }
 
 func (p *program) runServer(s *serving) error {
+	out, log := logqueue.New(p.stdout), logqueue.New(p.stderr)
+	defer out.Close()
+	defer log.Close()
+	s.Now, s.Log = time.Now, slog.New(slog.NewTextHandler(log, nil))
+	log.ReportDrops(s.Log)
 	if err := p.complete(s); err != nil {
 		return err
 	}
@@ -164,7 +170,7 @@ func (p *program) runServer(s *serving) error {
 	if err != nil {
 		return owner.Explain(s.Data, err)
 	}
-	p.announce(server, s.Data)
+	announce(out, server, s.Data)
 	if err := systemd.Ready(); err != nil {
 		s.Log.Warn("the service manager can't be told that the server is ready", "error", err)
 	}
@@ -173,9 +179,9 @@ func (p *program) runServer(s *serving) error {
 }
 
 // announce prints what the vendor needs first.
-func (p *program) announce(s *activation.Server, data string) {
-	line := func(name, value string) { fmt.Fprintf(p.stdout, "  %-18s%s\n", name, value) }
-	fmt.Fprintln(p.stdout, "muster-vendor activation server")
+func announce(out io.Writer, s *activation.Server, data string) {
+	line := func(name, value string) { fmt.Fprintf(out, "  %-18s%s\n", name, value) }
+	fmt.Fprintln(out, "muster-vendor activation server")
 	line("staff, API", s.StaffURL)
 	line("customers", s.CustomerURL)
 	line("data", data)
@@ -184,12 +190,12 @@ func (p *program) announce(s *activation.Server, data string) {
 	}
 	if s.SetupCode != "" {
 		line("setup code", s.SetupCode)
-		fmt.Fprintf(p.stdout, "First start: open %s/setup and create the first owner with this code.\n", s.StaffURL)
+		fmt.Fprintf(out, "First start: open %s/setup and create the first owner with this code.\n", s.StaffURL)
 	}
 	if s.Locked {
-		fmt.Fprintln(p.stdout, "The signing key is locked: no license can be signed until an owner unlocks it, in the portal or with \"muster-vendor signer unlock\".")
+		fmt.Fprintln(out, "The signing key is locked: no license can be signed until an owner unlocks it, in the portal or with \"muster-vendor signer unlock\".")
 	}
-	fmt.Fprintln(p.stdout, "ready")
+	fmt.Fprintln(out, "ready")
 }
 
 // gcPercent keeps the server below 700 MB: the largest usage statement needs about 250 MB of heap, which the garbage

@@ -24,6 +24,7 @@ import (
 	"muster/internal/cli"
 	"muster/internal/examples"
 	"muster/internal/input"
+	"muster/internal/logqueue"
 	"muster/internal/remote"
 	"muster/internal/terminal"
 	"muster/server/parts"
@@ -70,18 +71,26 @@ func Run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	if ended := job.Ended(0); errors.As(err, &ended) {
 		return int(ended)
 	}
+	if cmd.Name() == "serve" {
+		return serverFailed(stderr, err)
+	}
 	fmt.Fprintln(terminal.Wrapping(stderr), "muster:", input.WithoutKeys(err))
 	if job.Owns(cmd) {
 		return job.ExitCode(err)
 	}
-	code := ExitCode(err)
-	if cmd.Name() == "serve" {
-		fmt.Fprintln(stderr, `"muster help the server does not start" lists causes and remedies`)
-		if code == ExitUsage {
-			return ExitSettings
-		}
+	return ExitCode(err)
+}
+
+// serverFailed prints why a server ends, and returns the exit code. A stalled reader does not keep it from ending.
+func serverFailed(stderr io.Writer, err error) int {
+	log := logqueue.New(terminal.Wrapping(stderr))
+	defer log.Close()
+	fmt.Fprintln(log, "muster:", input.WithoutKeys(err))
+	fmt.Fprintln(log, `"muster help the server does not start" lists causes and remedies`)
+	if code := ExitCode(err); code != ExitUsage {
+		return code
 	}
-	return code
+	return ExitSettings
 }
 
 // ExitCode is with what the program ends after an error.

@@ -17,6 +17,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/internal/build"
+	"muster/internal/logqueue"
 	"muster/internal/machine"
 	"muster/internal/machine/tpm"
 	"muster/internal/memory"
@@ -57,7 +58,11 @@ func serve(ctx context.Context, config serveConfig, stdout, stderr io.Writer) er
 	if err != nil {
 		return err
 	}
-	config.Log, config.Facts = config.logger(stderr), machine.Read()
+	out, log := logqueue.New(stdout), logqueue.New(stderr)
+	defer out.Close()
+	defer log.Close()
+	stdout, config.Log, config.Facts = out, config.logger(log), machine.Read()
+	log.ReportDrops(config.Log)
 	ctx, stop := systemd.HandleHangup(ctx, config.Log)
 	defer stop()
 	memory.Respect(ctx, storage.TableBytes)

@@ -66,6 +66,7 @@ var arrows = map[string][]string{
 	"internal/problems":            {},
 	"activation/code":              {"internal/code"},
 	"internal/notices":             {},
+	"internal/logqueue":            {},
 	"internal/forecast":            {},
 	"internal/input":               {},
 	"internal/terminal":            {"internal/input"},
