@@ -51,8 +51,9 @@ type Cluster interface {
 	Wait(edit Edit, seconds int) error
 	// Uncounted is what this node has counted, if the others went on without it. [HA-10] [HA-12]
 	Uncounted(ctx context.Context) (Uncounted, error)
-	// Merge counts what a node has counted that this cluster went on without.
-	Merge(edit Edit, u *Uncounted) (Brought, error)
+	// Merge counts what a node has counted that this cluster went on without. If that may lack uses, it refuses with
+	// [ProblemIncomplete], unless the operator accepts an incomplete import.
+	Merge(edit Edit, u *Uncounted, incomplete bool) (Brought, error)
 }
 
 // Uncounted is what a node has counted that its cluster went on without.
@@ -62,13 +63,20 @@ type Uncounted struct {
 	Written time.Time `json:"written"` // when the export was made
 	// The node's journal no longer reaches back to the fork, so its older uses are missing.
 	Partial bool `json:"partial,omitempty"`
+	// Identifies the node's changes, in Base64. With it, the import finds out whether it is complete.
+	History []byte `json:"history,omitempty"`
 	engine.Uncounted
 }
 
 // Brought is what was counted of it.
 type Brought struct {
 	Uses uint64 `json:"uses"` // how many scans or pages were missing, and are counted now
+	// Why further uses may be missing; only for an import that was accepted as incomplete.
+	Incomplete string `json:"incomplete,omitempty"`
 }
+
+// ProblemIncomplete is the kind of the refusal of an import that may lack uses.
+const ProblemIncomplete = "incomplete-import"
 
 // UncountedMax bounds such a file, in bytes: some 50 for each device.
 const UncountedMax = 256 << 20
@@ -205,8 +213,9 @@ func (a *clusterAPI) routes() []route {
 				"changes of an hour may be lost"},
 		{Method: "GET", Path: "/api/v1/cluster/uncounted", Needs: access.ScopeWrite, Handler: rest.Gives(a.uncounted),
 			Local: true, Summary: "Export the reports of a node that its cluster has left behind"},
-		{Method: "POST", Path: "/api/v1/cluster/uncounted", Needs: access.ScopeWrite, Handler: rest.JSON(a.bring),
+		{Method: "POST", Path: "/api/v1/cluster/uncounted", Needs: access.ScopeWrite, Handler: rest.Reads(a.bring),
 			BodyMax: UncountedMax,
+			Query:   rest.Query{rest.Param("incomplete", "With true, an import that may lack uses is accepted.")},
 			Summary: "Import the reports of a node that this cluster has left behind. Each counts once, however " +
 				"often it is sent"},
 		{Method: "PUT", Path: "/api/v1/cluster/wait", Needs: access.ScopeWrite, Handler: rest.Takes(a.wait),
@@ -311,8 +320,19 @@ func (a *clusterAPI) uncounted(r *http.Request) (Uncounted, error) {
 	return u, nil
 }
 
-func (a *clusterAPI) bring(r *http.Request, in Uncounted) (Brought, error) {
-	out, err := a.Cluster.Merge(a.recorded(r, "cluster.import", in.Node, nil), &in)
+func (a *clusterAPI) bring(r *http.Request, read rest.Reader[Uncounted]) (Brought, error) {
+	if !a.Clustered { // before the large body is read
+		return Brought{}, refuseCluster(ErrNoCluster)
+	}
+	var in Uncounted
+	incomplete, err := web.Flag(r.URL.Query(), "incomplete")
+	if err == nil {
+		err = read(&in)
+	}
+	if err != nil {
+		return Brought{}, err
+	}
+	out, err := a.Cluster.Merge(a.recorded(r, "cluster.import", in.Node, nil), &in, incomplete)
 	if err != nil {
 		return Brought{}, refuseCluster(err)
 	}

@@ -87,7 +87,7 @@ func (noCluster) Move(context.Context, Edit, string, string) error { return ErrN
 func (noCluster) Transfer(string) error                            { return ErrNoCluster }
 func (noCluster) Wait(Edit, int) error                             { return ErrNoCluster }
 func (noCluster) Uncounted(context.Context) (Uncounted, error)     { return Uncounted{}, ErrNoCluster }
-func (noCluster) Merge(Edit, *Uncounted) (Brought, error)          { return Brought{}, ErrNoCluster }
+func (noCluster) Merge(Edit, *Uncounted, bool) (Brought, error)    { return Brought{}, ErrNoCluster }
 
 func (noCluster) Promote(context.Context, string, time.Duration) (string, error) {
 	return "", ErrNoCluster

@@ -3,8 +3,6 @@ package engine
 import (
 	"encoding/binary"
 	"encoding/hex"
-	"iter"
-	"maps"
 	"math"
 	"slices"
 
@@ -207,89 +205,6 @@ func (c *Core) noteFirst(r *protocol.Request, project uint32) {
 		}
 		k.module++
 	}
-}
-
-// Uncounted is what this core has counted, for the nodes that went on without it at a unix second (0: unknown).
-func (c *Core) Uncounted(since int64) (u Uncounted) {
-	if since == 0 {
-		since = c.now - LateSeconds
-	}
-	u.Counts, u.Last = []Counted{}, []LastChange{}
-	catalog := c.Catalog()
-	c.eachUse(since, func(k counterKey, day uint32, uses, lines uint64) {
-		item, project := catalog.ItemAt(k.item), catalog.ProjectAt(k.project)
-		if item != nil && project != nil {
-			u.Counts = append(u.Counts, Counted{Item: item.Name(), Project: project.ID, Module: catalog.Modules[k.module], Day: day, Uses: uses, Lines: lines})
-		}
-	})
-	for n := range c.deviceTable.Rows() {
-		if d := c.device(n); int64(d.lastSeen) >= since {
-			u.Last = append(u.Last, LastChange(binary.BigEndian.AppendUint32(d.uuid[:len(d.uuid):len(d.uuid)], d.lastTag)))
-		}
-	}
-	return u
-}
-
-// AddTail adds what the effects of the log's last entries report. The state may not have them yet: a server that others
-// went on without is not told any more that they are final, and may have acknowledged them.
-func (u *Uncounted) AddTail(c *Core, entries iter.Seq[[]byte]) error {
-	places := make(map[Counted]int, len(u.Counts))
-	for i, counted := range u.Counts {
-		counted.Uses, counted.Lines = 0, 0
-		places[counted] = i
-	}
-	add := func(of Counted, uses, lines uint64) {
-		at, known := places[of]
-		if !known {
-			at, places[of], u.Counts = len(u.Counts), len(u.Counts), append(u.Counts, of)
-		}
-		u.Counts[at].Uses += uses
-		u.Counts[at].Lines += lines
-	}
-	catalog, clients := c.Catalog(), map[uint32][16]byte{} // of streams that are new
-	tags := map[uint32]uint32{}                            // of the last change of each stream
-	last := func(e *stepEffect) { tags[e.row] = e.tag }
-	for effects := range entries {
-		for r := (reader{b: effects}); len(r.b) > 0; {
-			switch kind := r.u8(); kind {
-			case effReport, effReportOld:
-				e := r.report(kind, nil)
-				last(&e.stepEffect)
-				item, project := catalog.ItemAt(e.item), catalog.ProjectAt(e.project)
-				for _, l := range e.lines {
-					if item != nil && project != nil && int(l.Module) < len(catalog.Modules) {
-						of := Counted{Item: item.Name(), Project: project.ID, Module: catalog.Modules[l.Module]}
-						add(of, uint64(l.Count), 1)
-						of.Day = Day.At(int64(l.Slot) * protocol.SlotSeconds)
-						add(of, uint64(l.Count), 0)
-					}
-				}
-			default:
-				e := newEffect(kind)
-				if e == nil {
-					return errUnknownEffect(kind)
-				}
-				e.read(&r)
-				switch e := e.(type) {
-				case *streamEffect:
-					clients[e.row] = e.uuid
-				case *stepEffect:
-					last(e)
-				}
-			}
-			if r.short {
-				return errShortEffect
-			}
-		}
-	}
-	for _, row := range slices.Sorted(maps.Keys(tags)) {
-		uuid, isNew := clients[row]
-		if !isNew && row < c.deviceTable.Rows() {
-			uuid = c.device(row).uuid
-		}
-		u.Last = append(u.Last, LastChange(binary.BigEndian.AppendUint32(uuid[:], tags[row])))
-	}
-	return nil
 }
 
 // MergeLast notes which reports the others have counted that devices may send here too, or have sent. It comes

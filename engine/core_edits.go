@@ -49,24 +49,13 @@ func ObjectIn(body []byte, key catalog.ObjectKey) (data []byte, err error) {
 	if own := (&objectEffect{key: key}).append(nil); !bytes.Contains(body, own[:len(own)-4]) { // the length comes behind the key
 		return nil, nil // as in nearly all entries, which this does not take apart
 	}
-	r := &reader{b: body}
-	for len(r.b) > 0 && !r.short {
-		kind := r.u8()
-		if kind == effReport || kind == effReportOld {
-			r.report(kind, nil)
-			continue
-		}
-		e := newEffect(kind)
-		if e == nil {
-			return nil, errUnknownEffect(kind)
-		}
-		e.read(r)
+	err = eachEffect(body, func(*reportEffect) {}, func(e effect) {
 		if o, ok := e.(*objectEffect); ok && o.key == key {
 			data = o.data
 		}
-	}
-	if r.short {
-		return nil, errShortEffect
+	})
+	if err != nil {
+		return nil, err
 	}
 	return data, nil
 }

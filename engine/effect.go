@@ -221,3 +221,24 @@ func (c *Core) replayOne(r *reader) error {
 	}
 	return nil
 }
+
+// eachEffect reads the body of an entry without applying it.
+func eachEffect(body []byte, report func(*reportEffect), other func(effect)) error {
+	var last reportEffect
+	for r := (reader{b: body}); len(r.b) > 0; {
+		kind := r.u8()
+		if kind == effReport || kind == effReportOld {
+			last = r.report(kind, last.lines[:0])
+			report(&last)
+		} else if e := newEffect(kind); e != nil {
+			e.read(&r)
+			other(e)
+		} else {
+			return errUnknownEffect(kind)
+		}
+		if r.short {
+			return errShortEffect
+		}
+	}
+	return nil
+}

@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/klauspost/compress/zstd"
@@ -56,8 +57,8 @@ var (
 // the journal goes.
 type keeping struct {
 	mu      sync.Mutex
-	backups int
-	below   uint64 // what may go afterwards
+	backups atomic.Int32 // changed under mu
+	below   uint64       // what may go afterwards
 	// open is read-locked by every backup, and locked for good when the store is closed.
 	open sync.RWMutex
 }
@@ -68,31 +69,32 @@ var errClosing = errors.New("the server stops")
 func (s *Store) release(below uint64) error {
 	s.keeping.mu.Lock()
 	defer s.keeping.mu.Unlock()
-	if s.keeping.backups > 0 {
+	if s.InBackup() {
 		s.keeping.below = max(s.keeping.below, below)
 		return nil
 	}
-	if s.Log != nil {
-		return s.Log.Release(below)
+	if s.Log == nil {
+		return s.Journal.Release(below)
 	}
-	return s.Journal.Release(below)
+	if s.Journal.Discarding() {
+		if err := s.keepUses(below); err != nil {
+			return fmt.Errorf("%s: %w", releasedUsesFile, err)
+		}
+	}
+	return s.Log.Release(below)
 }
 
 // InBackup reports whether a backup keeps the journal. Any goroutine may call it.
-func (s *Store) InBackup() bool {
-	s.keeping.mu.Lock()
-	defer s.keeping.mu.Unlock()
-	return s.keeping.backups > 0
-}
+func (s *Store) InBackup() bool { return s.keeping.backups.Load() > 0 }
 
 // keep keeps the journal until the function that it returns is called.
 func (s *Store) keep() (done func() error) {
 	s.keeping.mu.Lock()
 	defer s.keeping.mu.Unlock()
-	s.keeping.backups++
+	s.keeping.backups.Add(1)
 	return func() error {
 		s.keeping.mu.Lock()
-		s.keeping.backups--
+		s.keeping.backups.Add(-1)
 		below := s.keeping.below
 		s.keeping.mu.Unlock()
 		return s.release(below)

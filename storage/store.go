@@ -64,6 +64,7 @@ type Store struct {
 	// loaded began, 0 if there was none.
 	CheckpointIndex uint64
 
+	files   journal.Disk            // of the manifest
 	last    atomic.Pointer[written] // checkpoint that is complete
 	checked uint32                  // version up to which its values were read
 	loaded  int64                   // bytes of those values
@@ -122,7 +123,7 @@ func Recover(m Media, opt Options) (*Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Store{Core: engine.New(opt.Core), CheckpointIndex: last.begin}
+	s := &Store{Core: engine.New(opt.Core), CheckpointIndex: last.begin, files: m.Manifest}
 	s.last.Store(&written{last.encode(), pages, last.begin > 0})
 	err = s.load(last, m.Manifest)
 	if err == nil {
@@ -392,25 +393,4 @@ func (s *Store) Begin(now int64, self uint64, leaves bool, put func(*engine.Core
 	}
 	core.StopLeading()
 	return nil
-}
-
-// Uncounted is what a node has counted, for others that go on without it: the uses after a fork, or with 0 the totals,
-// see [engine.Core.Uncounted]. whole is false if the log does not reach back to the fork any more. The caller keeps
-// core and log from changing.
-func (s *Store) Uncounted(since int64, fork uint64) (u engine.Uncounted, whole bool, err error) {
-	behind := max(fork, s.Log.First())
-	u = engine.Uncounted{Counts: []engine.Counted{}, Last: []engine.LastChange{}, Fork: fork}
-	if fork == 0 {
-		u, behind = s.Core.Uncounted(since), s.Core.Index()
-	}
-	var broken error
-	err = u.AddTail(s.Core, func(yield func([]byte) bool) {
-		for c, err := range s.Log.From(behind + 1) {
-			broken = err
-			if err != nil || !yield(c.Effects) {
-				return
-			}
-		}
-	})
-	return u, fork == 0 || behind == fork, errors.Join(broken, err)
 }

@@ -16,8 +16,8 @@ var diverged = &replacement{}
 
 // divergedText says what has happened to a node, and what can be done. It begins with the node's name.
 func divergedText(name string, kind cluster.Kind, isPair bool) string {
-	const cause = "has confirmed changes that its cluster lacks, as after a restore of another node. " +
-		"It keeps them, and takes no part. "
+	const cause = "has confirmed changes that its cluster lacks, as after a restore of another node, or was " +
+		"away for too long to rule that out. It keeps them, and takes no part. "
 	promote := `To go on with them, run "muster cluster promote" on node ` + name
 	switch {
 	case kind == cluster.Witness:

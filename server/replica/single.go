@@ -85,6 +85,6 @@ func (s Single) Uncounted(context.Context) (admin.Uncounted, error) {
 }
 
 // Merge implements [admin.Cluster].
-func (s Single) Merge(admin.Edit, *admin.Uncounted) (admin.Brought, error) {
+func (s Single) Merge(admin.Edit, *admin.Uncounted, bool) (admin.Brought, error) {
 	return admin.Brought{}, admin.ErrNoCluster
 }

@@ -2,14 +2,17 @@ package replica
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 	"time"
 
 	"muster/admin"
 	"muster/engine"
+	"muster/internal/web"
 	"muster/storage/cluster"
 )
 
@@ -40,11 +43,17 @@ func (r *Replica) Uncounted(ctx context.Context) (u admin.Uncounted, err error) 
 func (r *Replica) uncounted(x *cluster.Raft, serving *replacement) (u admin.Uncounted, err error) {
 	members, since := r.members.Load(), serving.Since
 	u.Cluster, u.Node, u.Written = members.Cluster, r.file.Name, r.server.Now().UTC().Truncate(time.Second)
-	fork := x.Fork(members, serving.Part)
+	history := x.History(members)
+	fork := history.Fork(serving.Part)
 	_, isPair := r.other()
 	switch {
 	case fork > 0:
 		u.Cluster = serving.Cluster
+	case serving.Cluster == members.Cluster && !history.Comparable(serving.Part):
+		return u, fmt.Errorf("nothing was exported: the leader has changed more than %d times since this node took "+
+			"part, so it can't tell which of its uses the cluster lacks. If no node was restored meanwhile, the cluster "+
+			"lacks none: stop this node, remove it, and join it again. Otherwise, \"muster cluster promote\" here "+
+			"keeps its uses", cluster.ReignsKept)
 	case serving.Cluster == members.Cluster:
 		return u, errors.New("nothing was exported: this node can't tell which of its uses the cluster lacks, as after " +
 			"a restore of a machine with its memory; to keep them, run \"muster cluster promote\" here")
@@ -53,6 +62,10 @@ func (r *Replica) uncounted(x *cluster.Raft, serving *replacement) (u admin.Unco
 			"the uses; try again when one does, or run \"muster cluster promote\" here")
 	case serving.Epoch == members.Epoch || members.From != "" && serving.From == members.From:
 		u.Cluster, since = members.From, min(since, members.Since) // both went on alone from that cluster
+	}
+	history.ForkTime = x.TimeOf(fork)
+	if u.History, err = json.Marshal(history); err != nil {
+		return u, err
 	}
 	var whole bool
 	u.Uncounted, whole, err = r.server.Store.Uncounted(since, fork)
@@ -64,7 +77,7 @@ func (r *Replica) uncounted(x *cluster.Raft, serving *replacement) (u admin.Unco
 const mergeMax = 10_000
 
 // Merge implements [admin.Cluster].
-func (r *Replica) Merge(edit admin.Edit, u *admin.Uncounted) (b admin.Brought, err error) {
+func (r *Replica) Merge(edit admin.Edit, u *admin.Uncounted, incomplete bool) (b admin.Brought, err error) {
 	switch m := r.members.Load(); {
 	case u.Fork == 0 && u.Cluster == m.Cluster:
 		return b, errors.New("these reports were counted in this very cluster: nothing is missing")
@@ -86,6 +99,9 @@ func (r *Replica) Merge(edit admin.Edit, u *admin.Uncounted) (b admin.Brought, e
 		}
 		return nil
 	})
+	if err == nil {
+		b.Incomplete, err = r.beginImport(u, incomplete)
+	}
 	for some := range slices.Chunk(u.Last, mergeMax) {
 		if err == nil {
 			err = r.edit(func(c *engine.Core) error { c.MergeLast(some, u.Fork); return nil })
@@ -103,4 +119,35 @@ func (r *Replica) Merge(edit admin.Edit, u *admin.Uncounted) (b admin.Brought, e
 	err = edit(func(c *engine.Core) error { uses = c.Merge(u.Counts, u.Fork); return nil }) // the audit has the last one
 	b.Uses += uses
 	return b, err
+}
+
+var errJournalTooShort = errors.New("its node's journal no longer reaches back to the restored snapshot. To keep " +
+	`the older uses too, run "muster cluster promote" on that node instead, and import the other nodes' exports there`)
+
+// beginImport notes the history of an export, and returns why the import may lack uses. It refuses such an import unless
+// the operator accepts it as incomplete.
+func (r *Replica) beginImport(u *admin.Uncounted, incomplete bool) (why string, err error) {
+	var history cluster.History // a file of 1.3 names none
+	if len(u.History) > 0 && json.Unmarshal(u.History, &history) != nil {
+		return "", errors.New(`nothing was counted: the file is damaged; run "muster cluster export" again`)
+	}
+	err = r.change(r.edit, func(m *cluster.Members, _ time.Time) ([]byte, error) {
+		var doubt error
+		if u.Partial {
+			doubt = errJournalTooShort
+		} else if len(history.Reigns) > 0 {
+			r.with(func(member *cluster.Member) {
+				member.Ask(func(x *cluster.Raft) { doubt = x.CheckImport(m, history, u.Fork) })
+			})
+		}
+		if doubt != nil {
+			why = fmt.Sprintf("the import may lack uses of node %s: %v", u.Node, doubt)
+		}
+		if doubt != nil && !incomplete {
+			return nil, web.Refuse(http.StatusConflict, admin.ProblemIncomplete, "nothing was counted, since %s", why)
+		}
+		m.NoteImport(history, u.Fork)
+		return nil, nil
+	})
+	return why, err
 }

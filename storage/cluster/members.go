@@ -17,18 +17,19 @@ import (
 // Members are the nodes of a cluster. They are kept in the state like everything else that
 // operators change, so all nodes have the same list at the same entry.
 type Members struct {
-	Cluster string    `json:"cluster"`          // what tells it from others
-	Origin  string    `json:"origin,omitempty"` // its first name; "": it has no other. All parts of a cluster that went on apart have it
-	Epoch   uint64    `json:"epoch"`            // counts up whenever a part went on without a majority of the rest
-	Next    uint64    `json:"next"`             // id of the next node; none is used twice
-	Alone   int64     `json:"alone,omitempty"`  // when a node last went on without the others, unix seconds
-	From    string    `json:"from,omitempty"`   // name of the cluster before that
-	Since   int64     `json:"since,omitempty"`  // time of the last change that the others may have too, unix seconds
-	Shared  uint64    `json:"shared,omitempty"` // the last change that it knew to be final then
-	Nodes   []Node    `json:"nodes"`            // by id
-	Group   Group     `json:"group"`
-	Invites []Invited `json:"invites,omitempty"`
-	Reigns  []Reign   `json:"reigns,omitempty"` // the newest ones, in order
+	Cluster string     `json:"cluster"`          // what tells it from others
+	Origin  string     `json:"origin,omitempty"` // its first name; "": it has no other. All parts of a cluster that went on apart have it
+	Epoch   uint64     `json:"epoch"`            // counts up whenever a part went on without a majority of the rest
+	Next    uint64     `json:"next"`             // id of the next node; none is used twice
+	Alone   int64      `json:"alone,omitempty"`  // when a node last went on without the others, unix seconds
+	From    string     `json:"from,omitempty"`   // name of the cluster before that
+	Since   int64      `json:"since,omitempty"`  // time of the last change that the others may have too, unix seconds
+	Shared  uint64     `json:"shared,omitempty"` // the last change that it knew to be final then
+	Nodes   []Node     `json:"nodes"`            // by id
+	Group   Group      `json:"group"`
+	Invites []Invited  `json:"invites,omitempty"`
+	Reigns  []Reign    `json:"reigns,omitempty"`  // the newest ones, in order
+	Imports []Imported `json:"imports,omitempty"` // one for each fork
 	// Left are nodes that a part went on without, and that were not told so yet.
 	Left []Peer `json:"left,omitempty"`
 	// Patience is for how many seconds a main waits for its standby before it goes on
@@ -200,6 +201,7 @@ func (m *Members) Begin(n Node, now time.Time) (id uint64, err error) {
 		}
 	}
 	m.forgetLeft(n.Address)
+	m.Imports = slices.DeleteFunc(m.Imports, func(i Imported) bool { return i.Fork == 0 }) // the totals are noted again
 	m.Nodes, m.Group, m.Invites = []Node{n}, Group{Voters: []uint64{n.ID}}, nil
 	return n.ID, nil
 }

@@ -16,8 +16,13 @@ type Reign struct {
 	Empty uint64 `json:"empty,omitempty"`
 }
 
-// reignsKept is how many reigns are remembered. A node that was away for more is not checked.
-const reignsKept = 64
+const (
+	// ReignsKept is how many reigns are remembered. A node that was away for more can't compare its history, and keeps
+	// it. They take up to 30 of the 64 KiB that nodes read of each other's answers.
+	ReignsKept = 256
+	// reignsKeptLeast is how many a leader of 1.3 remembers. A shorter list has all reigns.
+	reignsKeptLeast = 64
+)
 
 // is ignores Empty, which a leader of an earlier release drops.
 func (r Reign) is(other Reign) bool {
@@ -55,11 +60,11 @@ func (m *Members) NoteReign(r Reign) (changed bool) {
 		return false
 	}
 	m.Reigns = append(m.Reigns, r)
-	m.Reigns = m.Reigns[max(0, len(m.Reigns)-reignsKept):]
+	m.Reigns = m.Reigns[max(0, len(m.Reigns)-ReignsKept):]
 	return true
 }
 
-// Undoes says whether a leader with these reigns lacks final changes of this node. known are this node's reigns.
+// Undoes says whether a leader with these reigns lacks final changes of this node, or may lack them. known are this node's reigns.
 func (r *Raft) Undoes(reigns, known []Reign) bool {
 	if len(reigns) > 0 && len(known) > 0 {
 		own := known[len(known)-1]
@@ -80,7 +85,7 @@ func (r *Raft) Undoes(reigns, known []Reign) bool {
 		}
 		return r.hasOther(timeMark(reign.Index, reign.Term, reign.Time))
 	}
-	return false // they are all newer
+	return len(known) > 0 && len(reigns) >= reignsKeptLeast // they are all newer, and the older ones are forgotten
 }
 
 // Part describes the nodes that go on with a cluster's state, for a node that does not.
@@ -93,39 +98,3 @@ type Part struct {
 
 // Part describes the nodes with this list.
 func (m *Members) Part() Part { return Part{m.Cluster, m.From, m.Shared, m.Reigns} }
-
-// Fork is the last entry that this node, with these members, has in common with a part, if each has later changes of
-// its own.
-//
-// It is 0 if the node merely has more or less than the part had when that went on alone: the part has noted its totals
-// of then. It is also 0 if the reigns don't show a fork.
-func (r *Raft) Fork(m *Members, p Part) uint64 {
-	last := r.state.Commit // later entries may never have been confirmed
-	if r.diverged {
-		last = r.config.Log.Last()
-	}
-	fork := lastInCommon(m.Reigns, p.Reigns)
-	wentOn := p.From != "" && (p.From == m.Cluster || p.From == m.From)
-	if fork < last && (p.Cluster == m.Cluster || wentOn && fork < p.Shared) {
-		return fork
-	}
-	return 0
-}
-
-// lastInCommon is the last entry with content before two histories have different reigns.
-func lastInCommon(a, b []Reign) uint64 {
-	last := uint64(math.MaxUint64)
-	for i, reign := range slices.Backward(a) {
-		j := slices.IndexFunc(b, reign.is)
-		if j < 0 {
-			continue
-		}
-		for _, later := range [][]Reign{a[i+1:], b[j+1:]} {
-			if len(later) > 0 {
-				last = min(last, later[0].Began-1-later[0].Empty)
-			}
-		}
-		break
-	}
-	return last
-}

@@ -21,6 +21,13 @@ func (j *Journal) Discard() error {
 	return nil
 }
 
+// Discarding reports whether a segment is kept that Discard has given up. Any goroutine may call it.
+func (j *Journal) Discarding() bool {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return j.segments[0].number <= j.discarded.Load()
+}
+
 // EndSegment makes an Append begin a new segment as soon as one is ready. That takes up to SegmentBytes on the disk.
 // Any goroutine may call it.
 func (j *Journal) EndSegment() {

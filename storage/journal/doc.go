@@ -15,7 +15,7 @@
 //	err = j.Close()                                    // seals: the stop was clean
 //
 // One process at a time may hold a directory open (the caller locks it). One
-// goroutine calls Buffer, Append, PutBack, Read and Close; Release, FirstIndex, LastIndex and
+// goroutine calls Buffer, Append, PutBack and Close; Read, Release, FirstIndex, LastIndex and
 // Bytes may be called from any.
 //
 // # Files

@@ -17,18 +17,17 @@ type Journal struct {
 	// Found is what Open found, before it dropped a torn tail.
 	Found Report
 
-	opt     Options
-	spare   *spare
-	active  segment
-	file    File  // of the active segment
-	offset  int64 // where in it the next entry goes
-	at      cursor
-	buf     []byte // one entry: header, body, padding, CRC
-	failed  error  // poisoned or closed: no further append
-	looked  int64  // time of the entry before which the active segment was looked for
-	astray  bool   // the active segment has no name, and could not be written again: the next checkpoint has its entries
-	resumes []resume
-	last    atomic.Uint64
+	opt    Options
+	spare  *spare
+	active segment
+	file   File  // of the active segment
+	offset int64 // where in it the next entry goes
+	at     cursor
+	buf    []byte // one entry: header, body, padding, CRC
+	failed error  // poisoned or closed: no further append
+	looked int64  // time of the entry before which the active segment was looked for
+	astray bool   // the active segment has no name, and could not be written again: the next checkpoint has its entries
+	last   atomic.Uint64
 
 	discarded atomic.Uint64 // number of the newest segment that Discard has given up
 	ending    atomic.Uint64 // number of the segment that EndSegment ends, 0: none
@@ -37,6 +36,7 @@ type Journal struct {
 	mu        sync.Mutex // guards what follows
 	segments  []segment  // the last one is active and is never released
 	bytes     int64
+	resumes   []resume
 }
 
 // Buffer returns an empty slice to build the next body in, with append. A body

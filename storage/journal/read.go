@@ -22,7 +22,7 @@ type resume struct {
 var ErrReleased = errors.New("journal: the entry was released")
 
 // Read calls visit for the durable entries from that index on, in order, until visit
-// returns false. It is for the goroutine that calls Append; Release may run meanwhile.
+// returns false. Any goroutine may call it; Append and Release may run meanwhile.
 // [ErrReleased] means that the first one is gone.
 func (j *Journal) Read(from uint64, visit func(Entry) (more bool)) error {
 	at, err := j.find(from)
@@ -30,7 +30,7 @@ func (j *Journal) Read(from uint64, visit func(Entry) (more bool)) error {
 		return err
 	}
 	var win window
-	for next := at.index; next <= j.at.index; {
+	for next, last := at.index, j.LastIndex(); next <= last; {
 		s, ok := j.kept(at.segment)
 		if !ok {
 			return ErrReleased
@@ -44,7 +44,7 @@ func (j *Journal) Read(from uint64, visit func(Entry) (more bool)) error {
 		}
 		more := true
 		if err = win.reset(file, s.name()); err == nil {
-			next, more, err = j.readSegment(&win, s, &at, from, visit)
+			next, more, err = j.readSegment(&win, s, &at, from, last, visit)
 		}
 		if err = errors.Join(err, file.Close()); err != nil || !more {
 			return err
@@ -85,14 +85,10 @@ func (j *Journal) kept(number uint64) (segment, bool) {
 	return segment{}, false
 }
 
-// readSegment visits the entries of one segment, beginning at a place, and returns the
-// index of the one behind them.
-func (j *Journal) readSegment(win *window, s segment, at *resume, from uint64, visit func(Entry) bool) (next uint64, more bool, err error) {
-	end := s.bytes
-	if s.number == j.active.number {
-		end = j.offset
-	}
-	for at.offset+sectorBytes <= end {
+// readSegment visits the entries of one segment, from a place up to the index last, and
+// returns the index of the one behind them.
+func (j *Journal) readSegment(win *window, s segment, at *resume, from, last uint64, visit func(Entry) bool) (next uint64, more bool, err error) {
+	for at.offset+sectorBytes <= s.bytes && at.index <= last {
 		sector, err := win.bytes(at.offset, sectorBytes)
 		if err != nil {
 			return 0, false, err
@@ -124,6 +120,8 @@ func (j *Journal) readSegment(win *window, s segment, at *resume, from uint64, v
 
 // remember keeps where the last entry of a Read stands, instead of the oldest such place.
 func (j *Journal) remember(at resume) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
 	j.resumes = append(j.resumes, at)
 	if len(j.resumes) > resumesMax {
 		j.resumes = slices.Delete(j.resumes, 0, 1)

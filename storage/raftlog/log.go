@@ -29,7 +29,7 @@ const All = ^uint64(0)
 // ErrReleased is returned for entries that are not kept any more.
 var ErrReleased = journal.ErrReleased
 
-// Log is an open log. One goroutine uses it, but for Release, which any may call.
+// Log is an open log. One goroutine uses it, but for Release and Between, which any may call.
 type Log struct {
 	journal     *journal.Journal
 	recordBytes int // recordBytesMax, or less for small segments
@@ -355,10 +355,15 @@ func (l *Log) Succeed(own State, end End) error {
 }
 
 // From gives the contents of the entries from one on.
-func (l *Log) From(next uint64) iter.Seq2[Content, error] {
+func (l *Log) From(next uint64) iter.Seq2[Content, error] { return contents(l.Entries, next, l.last+1) }
+
+// Between gives the contents of the final entries from lo up to and without hi. It reads them from the disk.
+func (l *Log) Between(lo, hi uint64) iter.Seq2[Content, error] { return contents(l.read, lo, hi) }
+
+func contents(read func(lo, hi uint64, bytes int) ([]Entry, error), next, end uint64) iter.Seq2[Content, error] {
 	return func(yield func(Content, error) bool) {
-		for next <= l.last {
-			list, err := l.Entries(next, l.last+1, fromBytes)
+		for next < end {
+			list, err := read(next, end, fromBytes)
 			if err != nil {
 				yield(Content{}, err)
 				return
@@ -389,7 +394,14 @@ func (l *Log) Entries(lo, hi uint64, bytes int) ([]Entry, error) {
 		}
 		return slices.Clone(some), nil
 	}
-	return l.read(lo, hi, bytes)
+	list, err := l.read(lo, hi, bytes)
+	if err != nil {
+		return nil, err
+	}
+	end := &list[len(list)-1]
+	c, err := end.Content()
+	l.lastRead.index, l.lastRead.time = end.Index, c.Time
+	return list, err
 }
 
 // read is Entries from disk.
@@ -433,10 +445,7 @@ func (l *Log) read(lo, hi uint64, bytes int) (list []Entry, err error) {
 		return nil, err
 	}
 	l.markAt(mark{lo, last})
-	end := &list[len(list)-1]
-	c, err := end.Content()
-	l.lastRead.index, l.lastRead.time = end.Index, c.Time
-	return list, err
+	return list, nil
 }
 
 // markAt remembers where a read ended: the next one goes on from there.

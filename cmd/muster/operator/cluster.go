@@ -22,6 +22,7 @@ import (
 	"muster/internal/input"
 	"muster/internal/machine"
 	"muster/internal/remote"
+	"muster/internal/web"
 	"muster/internal/words"
 	"muster/server/replica"
 	"muster/storage"
@@ -369,7 +370,7 @@ func (a *connection) clusterRecoverCommand() *cobra.Command {
 // Counts that an old main has and the promoted node lacks are carried over in a file. [HA-10]
 
 const partialExport = "this node's journal no longer reaches back to the restored snapshot, so the file lacks its " +
-	"older uses; to keep them all, let this node serve, as \"muster cluster status\" says here"
+	"older uses, and an import refuses it; to keep them all, let this node serve, as \"muster cluster status\" says here"
 
 func (a *connection) clusterExportCommand() *cobra.Command {
 	return a.command("export FILE", "Export usage that only this node has", cobra.ExactArgs(1), func(s *session, args []string) error {
@@ -397,7 +398,7 @@ func (a *connection) clusterExportCommand() *cobra.Command {
 }
 
 func (a *connection) clusterImportCommand() *cobra.Command {
-	return a.command("import FILE", "Import the usage from \"muster cluster export\"; no report counts twice", cobra.ExactArgs(1), func(s *session, args []string) error {
+	cmd := a.command("import FILE", "Import the usage from \"muster cluster export\"; no report counts twice", cobra.ExactArgs(1), func(s *session, args []string) error {
 		text, err := s.readInput(args[0], admin.UncountedMax)
 		if err != nil {
 			return err
@@ -406,7 +407,14 @@ func (a *connection) clusterImportCommand() *cobra.Command {
 		if err := json.Unmarshal(text, &in); err != nil || in.Cluster == "" {
 			return fmt.Errorf("%s was not written by \"muster cluster export\", or is damaged", args[0])
 		}
-		return showAnswer(s, http.MethodPost, remote.Path("cluster", "uncounted"), &in, func(t *table, out *admin.Brought) {
+		out, err := s.importUses(&in)
+		if err != nil {
+			return err
+		}
+		if out.Incomplete != "" {
+			s.notices([]string{out.Incomplete})
+		}
+		return s.show(func(t *table) {
 			switch out.Uses {
 			case 0:
 				t.line("no use of node %s was missing", in.Node)
@@ -417,4 +425,23 @@ func (a *connection) clusterImportCommand() *cobra.Command {
 			}
 		})
 	})
+	return cli.Asks(cmd, "before an import that may lack uses (a script needs --yes)")
+}
+
+// importUses imports a file. One that may lack uses needs the operator's consent.
+func (s *session) importUses(in *admin.Uncounted) (out admin.Brought, err error) {
+	path := remote.Path("cluster", "uncounted")
+	err = s.call(http.MethodPost, path, in, &out)
+	refusal, ok := errors.AsType[*web.Problem](err)
+	if !ok || refusal.Type != web.ProblemPrefix+admin.ProblemIncomplete {
+		return out, err
+	}
+	if !cli.Yes(s.cmd) && !cli.WillAsk(s.cmd) {
+		return out, fmt.Errorf("%w. To count what the file has, run it again with --yes", err)
+	}
+	if err := cli.Confirm(s.cmd, refusal.Detail+". Count what the file has?"); err != nil {
+		return out, err
+	}
+	err = s.call(http.MethodPost, path+"?incomplete=true", in, &out)
+	return out, err
 }
