@@ -105,6 +105,9 @@ type clusterWorld struct {
 	calm    bool
 	form    clusterForm
 
+	purges    bool // an operator deletes data now and then, and disks get nearly full
+	deletions simDeletions
+
 	// The newest entry and term in which a device was answered.
 	index, term uint64
 	acked       acked
@@ -210,6 +213,10 @@ func (w *clusterWorld) step() {
 }
 
 func (w *clusterWorld) misfortune(n *clusterNode) {
+	if w.purges {
+		n.space.change(w.r, n.disks)
+		w.deletions.deleting = w.r.IntN(3) == 0
+	}
 	switch k := w.r.IntN(9); {
 	case k == 0 && n.part != nil:
 		n.crash()
@@ -241,7 +248,10 @@ func (w *clusterWorld) run() {
 	for n := 0; n < clusterSteps || w.story != nil; n++ {
 		w.step()
 	}
-	w.calm = true
+	w.calm, w.deletions.deleting = true, false
+	for _, n := range w.nodes {
+		n.space.other = 0
+	}
 	w.network.heal()
 	s := story{w.t, w.step}
 	s.wait(500)
@@ -252,7 +262,8 @@ func (w *clusterWorld) run() {
 	w.mustKeepAll(leader)
 	if leader != nil {
 		w.mustAnswerAll()
-		w.mustAgree(s, leader)
+		w.mustPurge(s)
+		w.mustAgree(s, w.awaitLeader(s))
 		leader = w.awaitLeader(s)
 	}
 	switch {

@@ -27,6 +27,7 @@ type clusterNode struct {
 	part    *cluster.Participant // nil: it is down
 	cycle   *decider.Cycle
 	writer  <-chan func()
+	space   simSpace
 	orders  []func(*decider.Cycle) error
 	edit    decider.Work // that the operator wants, if it leads
 	leads   uint64       // term in which it decides
@@ -100,6 +101,7 @@ func (n *clusterNode) start() {
 		Core: n.store.Core, Journal: n, Checkpoint: n.store.Checkpoint, CheckpointIndex: n.store.CheckpointIndex, Replicated: true,
 		Sign: func(b []byte) []byte { return ed25519.Sign(w.signing, b) }, Now: func() int64 { return w.now + skew },
 	})
+	n.space.start(n.store, n.cycle)
 	resume, end := iter.Pull(n.decide)
 	cycle := n.cycle
 	n.resume, n.end = resume, func() {
@@ -238,6 +240,8 @@ func (n *clusterNode) decide(pause func(struct{}) bool) {
 				work, n.edit = append(work, n.edit), nil
 			} else if n.world.r.IntN(30) == 0 {
 				work = append(work, n.tend())
+			} else if n.world.deletions.hasWork() && n.world.r.IntN(8) == 0 {
+				work = n.world.deletions.work()
 			} else if len(n.inbox) > 0 {
 				some := 1 + n.world.r.IntN(len(n.inbox))
 				work = append(work, &clusterBatch{node: n, term: n.leads, asks: n.inbox[:some]})
@@ -301,6 +305,9 @@ func (n *clusterNode) live() {
 			f()
 		default:
 		}
+	}
+	if r.IntN(10) == 0 {
+		n.lookAtDisk()
 	}
 	if n.look(); n.removed {
 		n.stop()

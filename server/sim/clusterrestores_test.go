@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"muster/engine"
+	"muster/storage/cluster"
 )
 
 // Any nodes of any form of cluster are restored from snapshots, in any state. The others may be off, so that the
@@ -214,7 +215,7 @@ func (w *clusterWorld) followManual(s story, leader *clusterNode) {
 // without an answer: one that two histories have counted counts twice, and the winner takes its last ones as shared.
 func (w *clusterWorld) mustCarryOver(s story, winner *clusterNode, others []*clusterNode, unanswered int) {
 	served := batchesOf(winner.store.Core)
-	kept, whole := new(big.Int).Set(served), w.restores == 1 // with more, three histories may part at one entry
+	kept, whole := new(big.Int).Set(served), true
 	for _, n := range others {
 		_, all := n.onDisk()
 		kept.Or(kept, all)
@@ -235,23 +236,32 @@ func (w *clusterWorld) mustCarryOver(s story, winner *clusterNode, others []*clu
 }
 
 // importFrom is "muster cluster export" on another node, and "muster cluster import" on this one. whole is false if
-// the export warns that it is short.
+// the import needs the operator's consent, since it may be short.
 func (n *clusterNode) importFrom(s story, other *clusterNode) (whole bool) {
 	wasOff := other.part == nil
 	if wasOff {
 		other.start()
 	}
-	file, whole, err := other.store.Uncounted(0, other.part.Fork(other.members, n.members.Part()))
+	history := other.part.History(other.members)
+	file, whole, err := other.store.Uncounted(0, history.Fork(n.members.Part()))
 	if err != nil {
 		n.world.t.Fatal(err)
 	}
 	if file.Fork == 0 && other.members.Cluster == n.members.Cluster {
 		n.world.t.Fatalf("node %d has diverged, and can't tell where", other.id)
 	}
+	history.ForkTime = other.part.TimeOf(file.Fork)
+	if whole && file.Fork > 0 && file.Fork < other.log().First() {
+		n.world.stories["whole exports after a purge"]++
+	}
 	if wasOff {
 		other.stop()
 	}
 	n.mustEdit(s, func(c *engine.Core) {
+		members := must(cluster.ParseMembers(c.Object(membersAt)))
+		whole = whole && n.part.CheckImport(members, history, file.Fork) == nil
+		members.NoteImport(history, file.Fork)
+		c.PutObject(membersAt, members.Encode())
 		c.MergeLast(file.Last, file.Fork)
 		c.Merge(file.Counts, file.Fork)
 	})

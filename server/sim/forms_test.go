@@ -30,7 +30,7 @@ func (f clusterForm) voters() int { return [...]int{3, 3, 1, 5}[f] }
 
 // shape chooses the form of a seed's cluster, and whether restores may cost it confirmed changes.
 func (w *clusterWorld) shape(seed uint64) {
-	w.blind = seed/6%2 == 1
+	w.blind, w.purges = seed/6%2 == 1, seed%5 < 2
 	switch seed % 6 {
 	case 3:
 		w.form = withWitness
@@ -112,7 +112,9 @@ func (n *clusterNode) keep() {
 		}
 		below = min(below, other.store.Core.Index())
 	}
-	if err := n.keeps.Release(below); err != nil {
+	step, err := n.keeps.Purge(simVolume)
+	n.world.deletions.needsEntry = n.world.deletions.needsEntry || step == storage.PurgeEntry && !n.file.diverged
+	if err = errors.Join(err, n.keeps.Release(below)); err != nil {
 		if !expectedFault(err) {
 			n.world.t.Fatal(err)
 		}

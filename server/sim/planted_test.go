@@ -151,6 +151,26 @@ var latePlants = []plant{
 	},
 }
 
+// spacePlants are bugs that only deletions and nearly full disks show. [OPS-10]
+var spacePlants = []plant{
+	{
+		"each erasure begins the purge again", "storage/purge.go",
+		"p.erasure <= done {", "p.erasure != erasure {",
+	},
+	{
+		"no purge on a low disk", "server/diskguard.go",
+		"	if g.pause > 0 {", "	if g.pause > 0 || g.low {",
+	},
+	{
+		"no checkpoint on a low disk", "engine/decider/cycle.go",
+		"	return fits\n", "	return fits && !y.diskLow.Load()\n",
+	},
+	{
+		"a low disk does not release the journal", "server/diskguard.go",
+		"	case g.nearFloor():", "	case false:",
+	},
+}
+
 // clusterPlants are bugs that only several nodes show.
 var clusterPlants = []plant{
 	{
@@ -237,8 +257,12 @@ var copyPlants = []plant{
 		"	if m.GetType() == pb.MsgAppResp {\n		r.heard", "	if m.GetType() != pb.MsgHup {\n		r.heard",
 	},
 	{
-		"an import after a restore takes the totals", "storage/cluster/reigns.go",
+		"an import after a restore takes the totals", "storage/cluster/imports.go",
 		"wentOn && fork < p.Shared)", "wentOn && fork < 1)",
+	},
+	{
+		"a purge drops the uses that an export needs", "storage/export.go",
+		"r.add(c.Time, uses)", "r.add(c.Time, uses[:0])",
 	},
 }
 
@@ -267,7 +291,7 @@ func TestPlantedBugs(t *testing.T) {
 			searches = append(searches, search{p, room, test})
 		}
 	}
-	add(".", "^TestSimulation$", slices.Concat(plants, limitPlants)...)
+	add(".", "^TestSimulation$", slices.Concat(plants, limitPlants, spacePlants)...)
 	add(".", "^TestModel$", latePlants...)
 	add("../judge", "^TestPromises$", noSeriesPlant, noReservePlant)
 	add(".", "^TestCluster$", slices.Concat(clusterPlants, formPlants, epochPlants, copyPlants)...)
@@ -289,7 +313,7 @@ var simFinding = regexp.MustCompile(
 // TestPlantsFit: what the plants replace is in the code. The long run also compiles them, since
 // TestPlantedBugs may take only a few.
 func TestPlantsFit(t *testing.T) {
-	all := slices.Concat(plants, limitPlants, latePlants, clusterPlants, formPlants, epochPlants, copyPlants, raftPlants)
+	all := slices.Concat(plants, limitPlants, spacePlants, latePlants, clusterPlants, formPlants, epochPlants, copyPlants, raftPlants)
 	compiled := proof.Sample(len(all), 12)
 	for i, p := range all {
 		t.Run(p[0], func(t *testing.T) {

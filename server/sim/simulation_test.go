@@ -108,6 +108,7 @@ type simulation struct {
 	store   *storage.Store
 	cycle   *decider.Cycle
 	writer  <-chan func()
+	space   simSpace
 	inbox   []simPacket
 	network []simEvent
 	devices []*simDevice
@@ -269,6 +270,7 @@ func (s *simulation) recover() {
 		Core: store.Core, Journal: &simJournal{store.Journal, s}, Checkpoint: store.Checkpoint, CheckpointIndex: store.CheckpointIndex,
 		Sign: func(b []byte) []byte { return ed25519.Sign(s.signing, b) }, Now: func() int64 { return s.now },
 	})
+	s.space.start(store, s.cycle)
 	s.compareRecovered(store.Core)
 	s.ledgers(store.Core)
 }
@@ -340,6 +342,9 @@ func (s *simulation) tick() {
 			d.cutOff = s.step + s.r.IntN(100)
 		}
 	}
+	if s.step%3 == 0 && s.err == nil {
+		s.lookAtDisk()
+	}
 	if s.r.IntN(3) > 0 {
 		s.runCycle()
 	}
@@ -374,6 +379,8 @@ func (s *simulation) misfortune() {
 		disk.FailAt(ops[s.r.IntN(len(ops))], 1+s.r.IntN(6), syscall.EIO)
 	case n == 2:
 		s.crash()
+	case n == 3:
+		s.space.change(s.r, s.disks)
 	}
 }
 
@@ -430,7 +437,10 @@ func (simBegin) Refuse() {}
 
 // runCycle hands all that has arrived to the decider's cycle, in up to three batches.
 func (s *simulation) runCycle() {
-	work := []decider.Work{simBegin{s}}
+	work := append([]decider.Work{simBegin{s}}, s.space.work()...)
+	if s.space.low {
+		s.inbox = nil // answered 100
+	}
 	for range 3 {
 		n := s.r.IntN(len(s.inbox) + 1)
 		if n > 0 {
@@ -729,7 +739,7 @@ func (s *simulation) ledger(item *catalog.Item, uses uint64) {
 // finish ends all faults, lets the devices send what they have, and compares:
 // before and after a clean stop.
 func (s *simulation) finish() {
-	s.calm = true
+	s.calm, s.space.deleting, s.space.other = true, false, 0
 	for _, disk := range []*simdisk.Disk{s.disks.journal, s.disks.state} {
 		disk.PowerOffAt(1 << 30)
 		for op := simdisk.OpCreate; op <= simdisk.OpSyncDir; op++ {
@@ -765,7 +775,10 @@ func (s *simulation) finish() {
 			s.fail("device %d: %w", i, err)
 		}
 	}
-	s.stop()
+	s.tellSpaceStory()
+	if s.err == nil {
+		s.stop()
+	}
 }
 
 func (s *simulation) stop() {
