@@ -348,3 +348,12 @@ func TestBackupAfterAFailedCheckpoint(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// A state that does not arrive whole takes no room. [OPS-10]
+func TestFailedReceiveLeavesNothing(t *testing.T) {
+	d := &Dir{Path: t.TempDir()}
+	err := d.Receive(strings.NewReader("no state"), verifyOptions())
+	if files := filesOf(t, d.Path); err == nil || len(files) > 0 {
+		t.Errorf("%v, and %d files are left; want an error, and none", err, len(files))
+	}
+}

@@ -158,6 +158,20 @@ func TestErasureOutlastsOutageAndRestore(t *testing.T) {
 	b.backupHas(host.admin, "quentin")
 }
 
+// The host's newest deletion is never the purged one. [OPS-10]
+func TestErasureEndsWhileTheHostDeletes(t *testing.T) {
+	b := newBed(t)
+	e, _ := b.twoBuyers()
+	b.erase(e)
+	secrets := 0
+	proof.Until(t, "the erasure is finished", func() bool {
+		secrets++
+		webhook := map[string]string{"url": "http://127.0.0.1:1/", "secret": fmt.Sprint("a long secret, number ", secrets)}
+		b.must(b.Hosts[0].Call("PUT", "alerts/webhook", webhook, nil))
+		return b.erasure(e).Finished
+	})
+}
+
 func TestErasureReachesEveryNode(t *testing.T) {
 	b := newBed(t)
 	b.must(b.Call("DELETE", "hosts/host1", nil, nil))

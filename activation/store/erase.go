@@ -77,10 +77,19 @@ func (s *Store) Purge() error {
 	return tx.Set(purgeSetting, nil)
 }
 
+// rewriteFiles first empties the write-ahead log. While a reader prevents that, each try would add the whole database
+// to the log [OPS-10].
 func (tx *Tx) rewriteFiles() error {
+	if err := tx.emptyLog(); err != nil {
+		return err
+	}
 	if err := tx.Run("VACUUM"); err != nil {
 		return err
 	}
+	return tx.emptyLog()
+}
+
+func (tx *Tx) emptyLog() error {
 	return tx.Each("PRAGMA wal_checkpoint(TRUNCATE)", nil, func(scan func(...any) error) error {
 		var busy, frames, copied int
 		if err := scan(&busy, &frames, &copied); err != nil || busy == 0 {

@@ -153,7 +153,7 @@ func (s *clusterStory) steps(r guideRow) map[string]func() *bench.Server {
 			return s.c.Servers[0]
 		},
 		"a node was restored while others were off": func() *bench.Server {
-			s.forked, _ = s.fork()
+			s.forked, _ = s.fork(func(*bench.Cluster, ...*bench.Server) {})
 			return s.forked.Servers[1]
 		},
 		"a backup was restored, and the old nodes still run": func() *bench.Server {
