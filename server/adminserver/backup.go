@@ -7,6 +7,7 @@ import (
 	"io"
 	"time"
 
+	"muster/admin"
 	"muster/engine"
 )
 
@@ -42,11 +43,15 @@ const (
 // awaitPurge waits until the files are free of all that was deleted before the call [OPS-7].
 func (s licenseServer) awaitPurge(ctx context.Context) error {
 	erasure, began := s.server.Decider.Stats.Erasure.Load(), time.Now()
-	for unhindered := began; s.PurgedThrough() < erasure; time.Sleep(100 * time.Millisecond) {
-		obstacle := s.purgeObstacle()
-		switch {
-		case ctx.Err() != nil:
+	for unhindered := began; s.PurgedThrough() < erasure; {
+		select {
+		case <-ctx.Done():
 			return ctx.Err()
+		case <-s.server.Decider.Done():
+			return admin.ErrUnavailable
+		case <-time.After(100 * time.Millisecond):
+		}
+		switch obstacle := s.purgeObstacle(); {
 		case time.Since(began) > purgeWait:
 			return refuseBackup(fmt.Sprintf("the server has not removed it within %v. Try again when no other backup "+
 				"runs", purgeWait))

@@ -1,10 +1,12 @@
 package replica_test
 
 import (
+	"errors"
 	"io"
 	"strings"
 	"testing"
 
+	"muster/admin"
 	"muster/engine"
 	"muster/internal/testing/proof"
 )
@@ -50,7 +52,11 @@ func TestNoBackupOfDeletedData(t *testing.T) {
 		m.end()
 	}
 	last.free.Store(1 << 30)
-	err := last.node().Plane.API.Backup(t.Context(), io.Discard)
+	var err error
+	proof.Until(t, "it has stopped leading", func() bool { // it starts again for that
+		err = last.node().Plane.API.Backup(t.Context(), io.Discard)
+		return !errors.Is(err, admin.ErrUnavailable)
+	})
 	if err == nil || !strings.Contains(err.Error(), "without a leader") {
 		t.Fatalf("%v, want a refusal that names the cause", err)
 	}
