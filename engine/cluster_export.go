@@ -11,7 +11,7 @@ import (
 	"muster/protocol"
 )
 
-// DayUses is what reports have counted for an item, a project and a module on a day. It names no device.
+// DayUses sums up the reports for an item, a project and a module on a day. It names no device.
 type DayUses struct {
 	Item, Project uint32 // their ordinals
 	Module, Day   uint16

@@ -265,7 +265,8 @@ func FuzzMail(f *testing.F) {
 			named := d.told != "" && strings.Contains(err.Error(), d.told)
 			lost := d.name == "one letter in another encoding" && strings.HasPrefix(e.name, "UTF-16")
 			// Lost line ends are guessed, and only a right signature confirms the guess.
-			unconfirmed := d.told != "" && len(chain) > 1 && (strings.Contains(name, "in one line") || strings.Contains(name, "breaks lost"))
+			guessed := strings.Contains(name, "in one line") || strings.Contains(name, "breaks lost")
+			unconfirmed := d.told != "" && len(chain) > 1 && guessed
 			if undoable && !named && !lost && !unconfirmed {
 				t.Fatalf("%s, then %s: %v; want %q\n%s", d.name, name, err, d.told, text)
 			}

@@ -19,7 +19,7 @@ type watching struct {
 	guard *DiskGuard
 }
 
-// diskMargin is what purges and checkpoints leave free, in bytes: for Badger's own files, and the journal's growth.
+// Purges and checkpoints leave diskMargin bytes free, for Badger's own files and the journal's growth.
 const diskMargin = 32 << 20
 
 // diskEvery is how often free space is looked at. At the fastest journal that was

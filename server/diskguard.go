@@ -47,7 +47,7 @@ func (g *DiskGuard) Look(free uint64) (low bool) {
 	return g.low
 }
 
-// DiskWork is what the caller of [DiskGuard.Next] has to do.
+// DiskWork lists the steps for the caller of [DiskGuard.Next].
 type DiskWork struct {
 	Entry      bool // write an entry, or ask the leader for one
 	Checkpoint bool // call [decider.Cycle.Hasten]

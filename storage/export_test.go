@@ -15,7 +15,8 @@ func TestReleasedUsesAreBounded(t *testing.T) {
 	r.add(0, nil)
 	r.add(0, half)
 	if r.after != 10 || r.through != 13 || len(r.sums)*binary.Size(entryUses{}) > 16<<20 {
-		t.Errorf("%d sums cover the entries after %d up to %d; want 16 MiB at most, after 10 up to 13", len(r.sums), r.after, r.through)
+		t.Errorf("%d sums cover the entries after %d up to %d; want 16 MiB at most, after 10 up to 13",
+			len(r.sums), r.after, r.through)
 	}
 	r.add(0, half[:2])
 	if r.after != 11 || len(r.sums) != len(half)+2 {

@@ -34,7 +34,8 @@ func (d *Dir) Receive(r io.Reader, opt Options) error {
 	}
 	u := &unpacking{dir: d.file(receivedDir)}
 	if err := u.run(r, opt); err != nil {
-		return errors.Join(fmt.Errorf("the state that another node sends: %w", err), os.RemoveAll(u.dir)) // it may have filled the disk
+		removed := os.RemoveAll(u.dir) // it may have filled the disk
+		return errors.Join(fmt.Errorf("the state that another node sends: %w", err), removed)
 	}
 	return nil
 }

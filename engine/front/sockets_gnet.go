@@ -59,7 +59,7 @@ func (gnetSockets) serve(ctx context.Context, p *Port, address string) error {
 // acceptor_unix.go). Then only this loop loses its connections, whose devices send again what was not answered.
 //
 // An engine has one address. If a second one can't be opened, gnet leaves the first listening (v2.10.0, createListeners),
-// and nobody would serve the connections that the kernel gives to it.
+// and the connections that the kernel gives to it would wait for ever.
 type gnetEngine struct {
 	gnet.BuiltinEventEngine
 	port     *Port

@@ -279,7 +279,7 @@ func TestFailedAccept(t *testing.T) {
 	}
 }
 
-// A loop that starts again with a single free file leaves no listener behind that nobody serves.
+// A loop that starts again with a single free file leaves no unserved listener behind.
 // TestAllAddressesWithIPv6Only runs this with two addresses.
 func TestAllAddressesAfterShortage(t *testing.T) {
 	p := startPort(t, ":0")

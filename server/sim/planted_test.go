@@ -313,7 +313,8 @@ var simFinding = regexp.MustCompile(
 // TestPlantsFit: what the plants replace is in the code. The long run also compiles them, since
 // TestPlantedBugs may take only a few.
 func TestPlantsFit(t *testing.T) {
-	all := slices.Concat(plants, limitPlants, spacePlants, latePlants, clusterPlants, formPlants, epochPlants, copyPlants, raftPlants)
+	all := slices.Concat(plants, limitPlants, spacePlants, latePlants, clusterPlants, formPlants, epochPlants, copyPlants,
+		raftPlants)
 	compiled := proof.Sample(len(all), 12)
 	for i, p := range all {
 		t.Run(p[0], func(t *testing.T) {

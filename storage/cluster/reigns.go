@@ -64,7 +64,8 @@ func (m *Members) NoteReign(r Reign) (changed bool) {
 	return true
 }
 
-// Undoes says whether a leader with these reigns lacks final changes of this node, or may lack them. known are this node's reigns.
+// Undoes says whether a leader with these reigns lacks final changes of this node, or may lack them.
+// known are this node's reigns.
 func (r *Raft) Undoes(reigns, known []Reign) bool {
 	if len(reigns) > 0 && len(known) > 0 {
 		own := known[len(known)-1]

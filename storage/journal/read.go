@@ -87,7 +87,9 @@ func (j *Journal) kept(number uint64) (segment, bool) {
 
 // readSegment visits the entries of one segment, from a place up to the index last, and
 // returns the index of the one behind them.
-func (j *Journal) readSegment(win *window, s segment, at *resume, from, last uint64, visit func(Entry) bool) (next uint64, more bool, err error) {
+func (j *Journal) readSegment(
+	win *window, s segment, at *resume, from, last uint64, visit func(Entry) bool,
+) (next uint64, more bool, err error) {
 	for at.offset+sectorBytes <= s.bytes && at.index <= last {
 		sector, err := win.bytes(at.offset, sectorBytes)
 		if err != nil {

@@ -19,7 +19,7 @@ import (
 // fork starts a cluster whose first node has diverged: another one was off, and the third was restored from a snapshot.
 // All have 1 use, the first 20 more, and the others 100 more. report reports further uses. meanwhile is called before the
 // last uses of each side, with the nodes that run.
-func (s *clusterStory) fork(meanwhile func(c *bench.Cluster, running ...*bench.Server)) (c *bench.Cluster, report func(uint32)) {
+func (s *clusterStory) fork(meanwhile func(*bench.Cluster, ...*bench.Server)) (c *bench.Cluster, report func(uint32)) {
 	s.Helper()
 	o := s.options
 	o.Dir = s.TempDir()
