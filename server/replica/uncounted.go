@@ -50,13 +50,10 @@ func (r *Replica) uncounted(x *cluster.Raft, serving *replacement) (u admin.Unco
 	case fork > 0:
 		u.Cluster = serving.Cluster
 	case serving.Cluster == members.Cluster && !history.Comparable(serving.Part):
-		return u, fmt.Errorf("nothing was exported: the leader has changed more than %d times since this node took "+
-			"part, so it can't tell which of its uses the cluster lacks. If no node was restored meanwhile, the cluster "+
-			"lacks none: stop this node, remove it, and join it again. Otherwise, \"muster cluster promote\" here "+
-			"keeps its uses", cluster.ReignsKept)
-	case serving.Cluster == members.Cluster:
-		return u, errors.New("nothing was exported: this node can't tell which of its uses the cluster lacks, as after " +
-			"a restore of a machine with its memory; to keep them, run \"muster cluster promote\" here")
+		return u, noForkFound(fmt.Sprintf("the leader has changed more than %d times since this node took part",
+			cluster.ReignsKept), "no node was restored meanwhile")
+	case serving.Cluster == members.Cluster: // it may have met only the leader of another history
+		return u, noForkFound("the cluster has had the same leaders as this node", "no machine was restored with its memory")
 	case serving == diverged && !isPair: // a main does not serve beside a diverged standby, so the totals will do
 		return u, errors.New("nothing was exported: no node of this version serves devices, so none could import " +
 			"the uses; try again when one does, or run \"muster cluster promote\" here")
@@ -71,6 +68,13 @@ func (r *Replica) uncounted(x *cluster.Raft, serving *replacement) (u admin.Unco
 	u.Uncounted, whole, err = r.server.Store.Uncounted(since, fork)
 	u.Partial = !whole
 	return u, err
+}
+
+// noForkFound refuses an export, and says under which condition none is needed.
+func noForkFound(cause, condition string) error {
+	return fmt.Errorf("nothing was exported: %s, so this node can't tell which of its uses the cluster lacks. If %s, "+
+		"the cluster lacks none: stop this node, remove it, and join it again. Otherwise, \"muster cluster promote\" "+
+		"here keeps its uses", cause, condition)
 }
 
 // mergeMax is how many streams or counts one edit takes, so that devices wait for milliseconds only.

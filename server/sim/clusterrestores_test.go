@@ -248,7 +248,12 @@ func (n *clusterNode) importFrom(s story, other *clusterNode) (whole bool) {
 		n.world.t.Fatal(err)
 	}
 	if file.Fork == 0 && other.members.Cluster == n.members.Cluster {
-		n.world.t.Fatalf("node %d has diverged, and can't tell where", other.id)
+		// The export refuses, and says that the cluster lacks nothing unless memory was restored.
+		if _, all := other.onDisk(); all.AndNot(all, batchesOf(n.store.Core)).Sign() > 0 {
+			n.world.t.Fatalf("node %d has diverged, and can't tell where", other.id)
+		}
+		n.world.stories["nodes that have only met a diverged leader"]++
+		file = engine.Uncounted{}
 	}
 	history.ForkTime = other.part.TimeOf(file.Fork)
 	if whole && file.Fork > 0 && file.Fork < other.log().First() {
