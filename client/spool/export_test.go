@@ -17,9 +17,8 @@ import (
 // What tests of the package see beside its exported names.
 
 const (
-	FoldersMax  = foldersMax
-	SharedMax   = sharedMax
-	LateSeconds = lateSeconds
+	FoldersMax = foldersMax
+	SharedMax  = sharedMax
 )
 
 var (

@@ -37,11 +37,9 @@ type kept struct {
 	// Servers are the handshake keys of the license key it was used with: a stream
 	// and the number of an item mean something to those servers alone.
 	Servers []string `json:"servers"`
-	// Taken is the newest sheet whose lines are in State's queue, were
-	// acknowledged, or were dropped. So were all before it.
+	// Taken is the newest sheet whose lines are in State's queue or were
+	// acknowledged. So were all before it.
 	Taken uint64 `json:"taken"`
-	// Dropped counts what was too old to be sent.
-	Dropped uint64 `json:"dropped,omitempty"`
 	// LeftSeat says that a release has ended the grant of this folder only: the seat has stayed with other programs.
 	LeftSeat bool `json:"leftSeat,omitempty"`
 }
@@ -78,7 +76,6 @@ type folder struct {
 	begun  bool     // there is a state on disk
 	sheets []sheet  // that were not taken, in order
 	open   bool     // the last one may be added to
-	before uint64   // the newest sheet with nothing but usage of earlier runs
 	spent  []string // files of sheets that were taken, until the state is kept that has their lines
 	taken  []usage  // what those lines count
 	// grant and proof belong to another application or project.
@@ -404,9 +401,6 @@ func (f *folder) add(item uint32, line protocol.Line, limit *client.Credit) erro
 				return err
 			}
 			f.sheets[len(f.sheets)-1] = last
-			if last.Number == f.before {
-				f.before--
-			}
 			return nil
 		}
 	}
@@ -480,21 +474,15 @@ func (f *folder) oldest() ([]sheet, error) {
 	return slices.Clip(f.sheets), nil
 }
 
-// take takes the oldest sheet from what waits, dropping a part of it. It is taken on
-// disk when the state is kept that has the rest in its queue: see keep.
-func (f *folder) take(dropped uint64) {
+// take takes the oldest sheet from what waits. It is taken on
+// disk when the state is kept that has its lines in its queue: see keep.
+func (f *folder) take() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.kept.Taken, f.kept.Dropped = f.sheets[0].Number, f.kept.Dropped+dropped
+	f.kept.Taken = f.sheets[0].Number
 	f.spent = append(f.spent, sheetName(f.sheets[0].Number))
-	f.taken = append(f.taken, usage{f.sheets[0].Item, sum(f.sheets[0].Lines) - dropped})
+	f.taken = append(f.taken, usage{f.sheets[0].Item, sum(f.sheets[0].Lines)})
 	f.sheets = f.sheets[1:]
-}
-
-func (f *folder) dropped() uint64 {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	return f.kept.Dropped
 }
 
 // unsent counts what no server has acknowledged.

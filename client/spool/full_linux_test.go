@@ -49,7 +49,7 @@ func TestFullDisk(t *testing.T) {
 	if err := l.check(s.uses(1)); err != nil || l.doubts != 0 {
 		t.Error(err, l.doubts)
 	}
-	if sp.Damaged() != nil || sp.Dropped() != 0 {
-		t.Errorf("damaged: %v, dropped %d", sp.Damaged(), sp.Dropped())
+	if sp.Damaged() != nil {
+		t.Errorf("damaged: %v", sp.Damaged())
 	}
 }

@@ -137,8 +137,8 @@ func TestKillNine(t *testing.T) {
 	if err := l.checkSum(s.uses(1)); err != nil {
 		t.Error(err)
 	}
-	if sp.Damaged() != nil || sp.Dropped() != 0 || s.streams() != 1 {
-		t.Errorf("damaged: %v, dropped %d, %d streams", sp.Damaged(), sp.Dropped(), s.streams())
+	if sp.Damaged() != nil || s.streams() != 1 {
+		t.Errorf("damaged: %v, %d streams", sp.Damaged(), s.streams())
 	}
 	t.Logf("%d is durable, %d was counted", l.durable, s.uses(1))
 }

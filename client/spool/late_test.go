@@ -12,7 +12,7 @@ import (
 	"muster/protocol"
 )
 
-const month = spool.LateSeconds * time.Second
+const month = engine.LateSeconds * time.Second
 
 // undated counts the report lines that the server could not date.
 func (s *testServer) undated() (n uint64) {
@@ -23,8 +23,7 @@ func (s *testServer) undated() (n uint64) {
 	return n
 }
 
-// TestLateUsage: of one report, lines older than 30 days are dropped with a count,
-// and younger ones count in their own slots; the count is kept. [CLI-3] [SLOT-1]
+// TestLateUsage: usage of any age counts once. The server dates what is at most 30 days old. [CLI-3] [SLOT-1]
 func TestLateUsage(t *testing.T) {
 	s := startServer()
 	defer s.Close()
@@ -40,8 +39,8 @@ func TestLateUsage(t *testing.T) {
 
 	sp = open(t, s, dir)
 	mustSend(t, sp)
-	if s.uses(1) != 7 || sp.Dropped() != 5 || s.undated() != 0 {
-		t.Errorf("%d scans counted, %d of them undated, %d dropped; want 7, 0 and 5", s.uses(1), s.undated(), sp.Dropped())
+	if s.uses(1) != 12 || s.undated() != 1 {
+		t.Errorf("%d scans counted, %d lines undated; want 12 and 1", s.uses(1), s.undated())
 	}
 	check(sp.Close())
 	s.ahead.Store(int64(3 * month))
@@ -51,8 +50,9 @@ func TestLateUsage(t *testing.T) {
 	check(sp.Close())
 	sp = open(t, s, dir)
 	mustSend(t, sp)
-	if s.uses(1) != 7 || sp.Dropped() != 14 {
-		t.Errorf("%d scans counted, %d dropped; want 7 and 14", s.uses(1), sp.Dropped())
+	mustSend(t, sp)
+	if s.uses(1) != 21 || sp.Unsent() != 0 {
+		t.Errorf("%d scans counted, %d unsent; want 21 and 0", s.uses(1), sp.Unsent())
 	}
 }
 
@@ -70,8 +70,8 @@ func TestClockWithoutBattery(t *testing.T) {
 		t.Fatal(err)
 	}
 	mustSend(t, sp)
-	if s.uses(1) != 4 || sp.Dropped() != 0 || s.undated() != 0 {
-		t.Errorf("%d scans counted, %d of them undated, %d dropped; want 4, 0 and 0", s.uses(1), s.undated(), sp.Dropped())
+	if s.uses(1) != 4 {
+		t.Errorf("%d scans counted, want 4", s.uses(1))
 	}
 }
 
@@ -85,8 +85,8 @@ func TestLateReportUnderWay(t *testing.T) {
 	s.ahead.Store(int64(2 * month))
 	sp := open(t, s, dir)
 	mustSend(t, sp)
-	if s.uses(1) != 1 || sp.Dropped() != 6 {
-		t.Errorf("%d scans counted, %d dropped; want 1 and 6", s.uses(1), sp.Dropped())
+	if s.uses(1) != 7 {
+		t.Errorf("%d scans counted, want 7", s.uses(1))
 	}
 }
 
@@ -111,30 +111,10 @@ func TestWrongClock(t *testing.T) {
 				t.Fatal(err)
 			}
 			mustSend(t, sp)
-			if want := uint64(3 * len(steps)); s.uses(1) != want || sp.Dropped() != 0 {
-				t.Errorf("%d scans counted, %d dropped; want %d and 0", s.uses(1), sp.Dropped(), want)
+			if want := uint64(3 * len(steps)); s.uses(1) != want {
+				t.Errorf("%d scans counted, want %d", s.uses(1), want)
 			}
 		})
-	}
-}
-
-// TestOwnClockDropsNothing: usage that is only old by the device's clock, which was
-// set ahead before the server was heard, is sent.
-func TestOwnClockDropsNothing(t *testing.T) {
-	s := startServer()
-	defer s.Close()
-	dir := t.TempDir()
-	sp := granted(t, s, dir)
-	mustAdd(t, sp, 3)
-	check(sp.Close())
-	spool.EditState(t, dir, func(s *client.State) { s.Seen += uint64((2 * month).Milliseconds()) })
-	sp = open(t, s, dir)
-	if ahead := time.Until(sp.Now()); ahead < month {
-		t.Fatalf("the device's clock is %v ahead", ahead)
-	}
-	mustSend(t, sp)
-	if s.uses(1) != 3 || sp.Dropped() != 0 {
-		t.Errorf("%d scans counted, %d dropped; want 3 and 0", s.uses(1), sp.Dropped())
 	}
 }
 

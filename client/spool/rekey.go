@@ -175,7 +175,7 @@ func (s *Spool) carryFolder(ctx context.Context, number int, former []string) er
 	old, g := peek(f.kept.State.Grant), s.Grant()
 	for g != nil && g.Credit == 0 && s.leftAt(f, former) && len(f.sheets) > 0 {
 		lines := f.sheets[0].Lines
-		f.take(0)
+		f.take()
 		if err := f.keep(f.kept.State); err != nil {
 			return err
 		}

@@ -263,10 +263,6 @@ func (s *Spool) Damaged() error {
 	return errors.Join(s.damage...)
 }
 
-// Dropped counts the scans, pages or uses of this process's folder, in all its
-// time, that reached no server within 30 days [CLI-3].
-func (s *Spool) Dropped() uint64 { return s.own().dropped() }
-
 // Unsent counts the scans, pages or uses of this process's folder that no server has
 // acknowledged yet. A process without a folder counts its own, until its next Send.
 func (s *Spool) Unsent() uint64 {

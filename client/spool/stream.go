@@ -8,15 +8,9 @@ import (
 	"time"
 
 	"muster/client"
-	"muster/internal/calendar"
-	"muster/internal/machine"
 	"muster/license"
 	"muster/protocol"
 )
-
-// lateSeconds is how long usage is kept [CLI-3]: the server does not count older
-// in its own slot [SLOT-1].
-const lateSeconds = 30 * calendar.DaySeconds
 
 // stream is a folder and the client that goes on from its state.
 type stream struct {
@@ -25,11 +19,7 @@ type stream struct {
 	options Options
 	// turn is held by calls that talk to the server.
 	turn    sync.Mutex
-	opened  time.Time      // by the device's clock
-	since   time.Duration  // the same moment, by the clock since boot
-	heard   bool           // the server's time, in this run
-	known   uint32         // the slot when that was first needed
-	behind  uint32         // slots that the device's clock was behind when it was opened
+	heard   bool           // a server has answered a ping in this run
 	unfit   error          // why the stored grant or the device license is not valid
 	loan    []byte         // the file of loan.go as it was read last; turn guards it and all that follows
 	endings []byte         // the same of ended.go
@@ -41,7 +31,7 @@ type stream struct {
 // because the application was given other vendor keys, is forgotten. One whose updates have ended
 // before this release stays on disk, for the earlier release.
 func newStream(o *Options, f *folder) (*stream, error) {
-	f.kept.Servers, f.before = o.key().servers, f.newest()
+	f.kept.Servers = o.key().servers
 	if equal(f.kept.State.Use, &o.Use) {
 		f.kept.State.Use = &o.Use // with the day of this release
 	}
@@ -69,9 +59,7 @@ func newStream(o *Options, f *folder) (*stream, error) {
 			c.NotBefore(time.Unix(int64(line.Slot)*protocol.SlotSeconds, 0))
 		}
 	}
-	return &stream{
-		folder: f, client: c, options: *o, opened: c.Now(), since: machine.BootClock(), unfit: unfit, news: heard,
-	}, nil
+	return &stream{folder: f, client: c, options: *o, unfit: unfit, news: heard}, nil
 }
 
 // clientOptions are those of a client that stores nothing.
@@ -115,8 +103,7 @@ func (s *stream) reach(ctx context.Context) error {
 	return err
 }
 
-// report makes the oldest sheets the report under way, and sends that. What is too old is
-// left out and counted, in the same step on disk.
+// report makes the oldest sheets the report under way, and sends that.
 func (s *stream) report(ctx context.Context) (refusals []error, err error) {
 	sheets, err := s.oldest()
 	if len(sheets) == 0 {
@@ -124,55 +111,27 @@ func (s *stream) report(ctx context.Context) (refusals []error, err error) {
 	}
 	var lines []protocol.Line
 	for _, next := range sheets {
-		young := s.young(&next)
-		all, fits := with(lines, young...)
+		all, fits := with(lines, next.Lines...)
 		if !fits || next.Item != sheets[0].Item {
 			break
 		}
 		lines = all
-		s.take(sum(next.Lines) - sum(young))
-	}
-	if len(lines) == 0 {
-		return nil, s.keep(s.client.State())
+		s.take()
 	}
 	before := s.standing()
 	before.waiting++
 	return s.settleAll(ctx, before, s.client.ReportLines(ctx, sheets[0].Item, lines))
 }
 
-// hear asks for the server's time once in a run, for the device's may be wrong: later it is carried on by the boot clock.
+// hear pings once in a run, before a report gets its number. The next run would take a numbered report for one that a
+// former host or a copy from a backup may have sent.
 func (s *stream) hear(ctx context.Context) error {
 	if s.heard {
 		return nil
 	}
-	if _, err := s.client.Ping(ctx); err != nil {
-		return err
-	}
-	behind := s.client.Now().Sub(s.opened) - (machine.BootClock() - s.since)
-	s.heard, s.known, s.behind = true, slotOf(s.client.Now()), uint32(max(0, behind/time.Second/protocol.SlotSeconds))
-	return nil
-}
-
-// young leaves out lines of more than 30 days ago by the server's clock. A device without a battery for
-// its clock may have been off for longer than that: usage since the machine was switched on is not late.
-func (s *stream) young(from *sheet) []protocol.Line {
-	now := s.client.Now()
-	young := make([]protocol.Line, 0, len(from.Lines))
-	for _, l := range from.Lines {
-		if late(l.Slot, now) && from.Number > s.before && l.Slot < s.known {
-			l.Slot = min(l.Slot+s.behind, slotOf(now))
-		}
-		if !late(l.Slot, now) || s.client.Credit().Item == from.Item { // credits are settled however late
-			young = append(young, l)
-		}
-	}
-	return young
-}
-
-// late says whether the server would not count a slot in its own place any more.
-func late(slot uint32, now time.Time) bool {
-	seconds := now.Unix()
-	return int64(slot)*protocol.SlotSeconds < seconds-seconds%protocol.SlotSeconds-lateSeconds
+	_, err := s.client.Ping(ctx)
+	s.heard = err == nil
+	return err
 }
 
 // standing is how far a client is.

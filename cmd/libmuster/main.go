@@ -246,7 +246,7 @@ func grant(c *native.Client, to *C.muster_grant) *native.Fault {
 
 func state(c *native.Client, to *C.muster_state) {
 	s := c.State()
-	to.now_ms, to.unsent, to.dropped = C.int64_t(s.Now.UnixMilli()), C.uint64_t(s.Unsent), C.uint64_t(s.Dropped)
+	to.now_ms, to.unsent = C.int64_t(s.Now.UnixMilli()), C.uint64_t(s.Unsent)
 	to.limited, to.left = C.uint64_t(flag(s.Limited)), C.uint64_t(s.Left)
 	if !s.RenewAt.IsZero() {
 		to.renew_at_ms = C.int64_t(min(s.RenewAt.UnixMilli(), native.LastSecond*1000))

@@ -475,7 +475,7 @@ typedef struct muster_state {
   int64_t now_ms;       /* the server's clock as far as this device can tell, ms since 1970 UTC */
   int64_t renew_at_ms;  /* when to check in again; muster_start does it. 0: now */
   uint64_t unsent;      /* uses that the server has not acknowledged yet */
-  uint64_t dropped;     /* uses that reached no server within 30 days and were not counted */
+  uint64_t reserved2;   /* always 0 */
   char client_uuid[40]; /* what the operator's list of devices shows */
   char damaged[1024];   /* files that were found damaged, and set aside: their usage was not
                            counted, tell a person. "" is the rule */

@@ -30,6 +30,7 @@ var cases = []namedCase{
 	{"lost, doubled and delayed messages, cut connections", badNetwork},
 	{"a full disk", fullDisk},
 	{"a week offline", weekOffline},
+	{"usage that has waited for months", oldUsage},
 	{"a grant that ends offline", grantEnds},
 	{"a copied directory (clone)", clone},
 	{"a directory copied to another machine, whose license binds grants to one", otherMachine},
@@ -290,6 +291,25 @@ func weekOffline(w *world) {
 	d.do("send")
 	w.counted(3)
 	d.end()
+}
+
+// oldUsage: usage counts once, however long it has waited. [CLI-3] [SLOT-1]
+func oldUsage(w *world) {
+	d := w.device("d")
+	d.do("open")
+	d.do("checkIn")
+	w.network.set(0, true)
+	d.do("add", "module", "QR", "count", 3)
+	d.end()
+	must(w.server.Step(15 * week))
+	w.network.set(0, false)
+	d = w.device("d")
+	for range 2 {
+		d.do("open")
+		d.do("send")
+		w.counted(3)
+		d.do("close")
+	}
 }
 
 func grantEnds(w *world) {

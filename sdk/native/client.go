@@ -252,7 +252,6 @@ type State struct {
 	Now     time.Time // by the server's clock, as far as the device can tell
 	RenewAt time.Time // when to check in again; zero: now
 	Unsent  uint64    // scans, pages or uses that no server has acknowledged yet
-	Dropped uint64    // that reached no server within 30 days, and were not counted
 	Damaged string    // files that were found damaged and set aside; empty is the rule
 	Limited bool      // the license limits unreported usage
 	Left    uint64    // then: uses until the next contact
@@ -260,7 +259,7 @@ type State struct {
 
 // State reads them.
 func (c *Client) State() State {
-	s := State{UUID: c.spool.UUID(), Now: c.spool.Now(), RenewAt: c.spool.RenewAt(), Unsent: c.spool.Unsent(), Dropped: c.spool.Dropped()}
+	s := State{UUID: c.spool.UUID(), Now: c.spool.Now(), RenewAt: c.spool.RenewAt(), Unsent: c.spool.Unsent()}
 	s.Left, s.Limited = c.spool.Left()
 	if err := c.spool.Damaged(); err != nil {
 		s.Damaged = plain(err)

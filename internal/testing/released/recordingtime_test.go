@@ -35,7 +35,7 @@ var shiftedPrograms = sync.OnceValues(func() (programs, error) {
 })
 
 // atRecording returns today's programs, which run for the rest of the test at the time when a release was recorded.
-// Recorded data ages: unsent usage is dropped, forecasts appear, and licenses end.
+// Recorded data ages: forecasts appear, and licenses end.
 func atRecording(t *testing.T, release string) programs {
 	t.Helper()
 	line := activatedLine.FindSubmatch(read(t, filepath.Join(release, "license.lic")))

@@ -183,7 +183,7 @@ struct State {
   std::string clientUuid;
   Time now;
   std::optional<Time> renewAt;    ///< none: now
-  std::uint64_t unsent, dropped;  ///< uses
+  std::uint64_t unsent;           ///< uses
   std::string damaged;            ///< files that were set aside; "" is the rule
   std::optional<std::uint64_t> left = {};  ///< see Client::left
 };
@@ -533,7 +533,7 @@ class Client {
     s.struct_size = sizeof s;
     muster_error e = detail::fresh();
     if (muster_get_state(client_, &s, &e)) return Error(e);
-    return State{s.client_uuid, at(s.now_ms), unlessZero(s.renew_at_ms), s.unsent, s.dropped, s.damaged,
+    return State{s.client_uuid, at(s.now_ms), unlessZero(s.renew_at_ms), s.unsent, s.damaged,
                  s.limited ? std::optional(s.left) : std::nullopt};
   }
 

@@ -84,7 +84,6 @@ namespace Muster
             Now = DateTimeOffset.FromUnixTimeMilliseconds(s.Now);
             RenewAt = s.RenewAt == 0 ? (DateTimeOffset?)null : DateTimeOffset.FromUnixTimeMilliseconds(s.RenewAt);
             Unsent = s.Unsent;
-            Dropped = s.Dropped;
             Damaged = Native.Text(s.Damaged);
             Left = s.Limited == 0 ? (long?)null : (long)s.Left;
         }
@@ -100,9 +99,6 @@ namespace Muster
 
         /// <summary>Uses that the server has not acknowledged yet.</summary>
         public ulong Unsent { get; }
-
-        /// <summary>Uses that reached no server within 30 days.</summary>
-        public ulong Dropped { get; }
 
         /// <summary>Files that were found damaged and set aside; "" is the rule.</summary>
         public string Damaged { get; }

@@ -109,7 +109,7 @@ namespace Muster
         {
             internal int Size, Reserved;
             internal long Now, RenewAt;
-            internal ulong Unsent, Dropped;
+            internal ulong Unsent, Reserved2;
             [MarshalAs(UnmanagedType.ByValArray, SizeConst = 40)] internal byte[] ClientUuid;
             [MarshalAs(UnmanagedType.ByValArray, SizeConst = 1024)] internal byte[] Damaged;
             internal ulong Limited, Left;

@@ -42,7 +42,7 @@ def test_what_a_client_knows(server, reader):
         assert abs(now - grant.issued) < timedelta(minutes=1) and grant.active_until > now
         client.add("QR", 5)
         state = client.state
-        assert (state.unsent, state.dropped, state.damaged) == (5, 0, "") and len(state.client_uuid) == 36
+        assert (state.unsent, state.damaged) == (5, "") and len(state.client_uuid) == 36
         assert grant.issued < state.renew_at < grant.active_until and abs(now - state.now) < timedelta(minutes=1)
 
 

@@ -64,7 +64,6 @@ class State:
     now: datetime  #: by the server's clock
     renew_at: Optional[datetime]  #: when to check in again; None: now
     unsent: int  #: uses that the server has not acknowledged yet
-    dropped: int  #: uses that reached no server within 30 days
     damaged: str  #: files that were found damaged and set aside; "" is the rule
     left: Optional[int] = None  #: see `Client.left`
 
@@ -287,7 +286,7 @@ class Client:
         _native.call("muster_get_state", self._id, s)
         return State(
             s.text("client_uuid"), _time(s.now_ms), _time(s.renew_at_ms) if s.renew_at_ms else None,
-            s.unsent, s.dropped, s.text("damaged"), s.left if s.limited else None,
+            s.unsent, s.text("damaged"), s.left if s.limited else None,
         )
 
 

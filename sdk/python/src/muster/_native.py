@@ -73,7 +73,7 @@ class DeviceCode(Struct):
 class State(Struct):
     _fields_ = [
         ("struct_size", c_uint32), ("reserved", c_uint32), ("now_ms", c_int64), ("renew_at_ms", c_int64),
-        ("unsent", c_uint64), ("dropped", c_uint64), ("client_uuid", c_char * 40), ("damaged", c_char * 1024),
+        ("unsent", c_uint64), ("reserved2", c_uint64), ("client_uuid", c_char * 40), ("damaged", c_char * 1024),
         ("limited", c_uint64), ("left", c_uint64),
     ]
 

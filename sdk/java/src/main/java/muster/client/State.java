@@ -14,8 +14,6 @@ public final class State {
   public final Instant renewAt;
   /** Uses that the server has not acknowledged yet. */
   public final long unsent;
-  /** Always 0: this SDK sends usage of any age. */
-  public final long dropped;
   /** Files that were found damaged; "" is the rule. */
   public final String damaged;
 
@@ -26,7 +24,6 @@ public final class State {
     now = Instant.ofEpochMilli(standing.now);
     renewAt = renewal == 0 ? null : Instant.ofEpochMilli(renewal);
     unsent = session.unsent();
-    dropped = 0;
     damaged = session.damage();
   }
 
