@@ -21,7 +21,7 @@ import muster.client.internal.wire.Writer;
 /** All that a device keeps for one license server. It is stored in one piece. */
 public final class DeviceState {
   /** Half a year of three modules that are used in every slot. */
-  private static final int LINES_MAX = 262_144;
+  static final int LINES_MAX = 262_144;
   /** The newest lines, among which one of the same slot and module is looked for. */
   private static final int LINES_SEARCHED = 512;
   private static final int LICENSES_MAX = 64;
@@ -281,7 +281,17 @@ public final class DeviceState {
     return uses;
   }
 
+  /** Counts new usage, unless too much waits. */
   public void count(Line more) {
+    count(more, LINES_MAX);
+  }
+
+  /** Counts usage that was confirmed to the application before. A full state takes it too, or it could not be sent. */
+  void countConfirmed(Line more) {
+    count(more, Integer.MAX_VALUE);
+  }
+
+  private void count(Line more, int linesMax) {
     for (int i = lines.size() - 1; i >= Math.max(0, lines.size() - LINES_SEARCHED); i--) {
       Line line = lines.get(i);
       long sum = line.count + more.count;
@@ -290,7 +300,7 @@ public final class DeviceState {
         return;
       }
     }
-    if (lines.size() >= LINES_MAX) {
+    if (lines.size() >= linesMax) {
       throw Faults.of(Code.SPOOL_FULL, lines.size() + " lines of usage wait for the server");
     }
     lines.add(more);

@@ -255,7 +255,7 @@ public final class Store implements Closeable {
       List<Path> some = left.subList(0, Math.min(left.size(), COLLECT_MAX));
       left = left.subList(some.size(), left.size());
       update(waitMillis, s -> {
-        readInbox(s, some).forEach(s::count);
+        readInbox(s, some).forEach(s::countConfirmed);
         some.forEach(path -> s.collected.add(path.getFileName().toString()));
         return null;
       });
