@@ -13,7 +13,7 @@ import (
 // [Client.Release] returns it earlier. A refusal leaves the grant that the client has.
 func (c *Client) Borrow(ctx context.Context, use Use, until time.Time) (g *license.Grant, err error) {
 	err = c.BorrowBy(until, func(extras Extras) (*license.Grant, error) {
-		g, err = c.CheckInWith(ctx, use, extras)
+		g, err = c.checkInOrDrop(ctx, use, extras)
 		return g, err
 	})
 	if err != nil {

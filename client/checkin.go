@@ -62,9 +62,10 @@ func (u *Use) Check() error {
 	return nil
 }
 
-// CheckIn asks for a grant and verifies it. A refusal is an *Error.
+// CheckIn asks for a grant and verifies it. A refusal is an *Error. A failed check-in stays in the queue only if it
+// may have reached the server: the next call then sends it first.
 func (c *Client) CheckIn(ctx context.Context, use Use) (*license.Grant, error) {
-	return c.CheckInWith(ctx, use, Extras{})
+	return c.checkInOrDrop(ctx, use, Extras{})
 }
 
 // CheckInWith is [Client.CheckIn] with the extras of [Client.Await] or [Client.BorrowBy]. It is only for muster itself.

@@ -66,6 +66,8 @@ type Options struct {
 	Answered func(item uint32, a *protocol.Answer)
 	// Decided is like Answered, for all kinds of changes.
 	Decided func(ch Change, a *protocol.Answer)
+	// Wanted, if set, says whether a check-in that waits in State may still take a seat. It is only for muster itself.
+	Wanted func(*Use) bool
 }
 
 // State is what a device must keep between runs: losing it makes it a second
@@ -173,6 +175,7 @@ type Client struct {
 	labelSent     bool   // in this run
 	machineSent   bool   // the same
 	labelAsked    bool   // by a refusal, in the call under way
+	unwritten     uint32 // tag of a check-in that has never left the machine, or 0
 	extras        Extras // of the check-in under way
 
 	// Failed datagrams of each kind. They outlast a path.

@@ -37,6 +37,7 @@ func (c *Client) exchange(ctx context.Context, r *protocol.Request) (*protocol.A
 	c.nextID++
 	r.ID = c.nextID
 	if c.options.Exchange != nil {
+		c.noteWriting(r)
 		a, err := c.options.Exchange(ctx, r)
 		if err == nil {
 			err = c.time.tell(a.Time)
@@ -234,6 +235,7 @@ func (c *Client) askKept(ctx context.Context, r *protocol.Request) (*protocol.An
 
 // askOn asks on a connection, and keeps it if it works.
 func (c *Client) askOn(ctx context.Context, conn *Conn, r *protocol.Request) (*protocol.Answer, error) {
+	c.noteWriting(r)
 	began := time.Now()
 	answer, err := conn.ask(ctx, c.show(r, &conn.shown))
 	if err == nil {

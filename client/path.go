@@ -198,6 +198,7 @@ func (c *Client) askByDatagram(ctx context.Context, a license.Address, r *protoc
 	defer cancel()
 	shown := c.clock().Sub(p.shownAt) < showEvery
 	wasShown := shown
+	c.noteWriting(r)
 	answer, err := p.ask(ctx, c.show(r, &shown))
 	switch {
 	case err != nil || p.resent || answer.Kind == protocol.KindOutOfStep || answer.Kind == protocol.KindNoStream:

@@ -78,6 +78,9 @@ func (c *Client) enqueue(ch Change) {
 		return
 	}
 	ch.Tag = random32()
+	if ch.Kind == protocol.KindCheckIn {
+		c.unwritten = ch.Tag
+	}
 	c.state.Queue = append(c.state.Queue, ch)
 }
 
@@ -185,6 +188,10 @@ func (c *Client) request(ch *Change) *protocol.Request {
 	r := &protocol.Request{
 		Kind: ch.Kind, UUID: protocol.UUID(c.state.UUID), Stream: c.state.Stream, Token: c.state.Token,
 		Seq: ch.Seq, Tag: ch.Tag, Item: ch.Item, Lines: ch.Lines, Terms: ch.Terms,
+	}
+	if ch.Seq != 0 && c.abandoned(ch) { // without a number, it asks for the place that usage needs
+		r.Kind, r.Item = protocol.KindRelease, noItem
+		return r
 	}
 	if ch.receipt {
 		r.Kind = protocol.KindReportReceipt
@@ -332,7 +339,7 @@ func (c *Client) accepted(ch *Change, a *protocol.Answer) error {
 	switch {
 	case a.Seq > ch.Seq && a.Seq > c.state.Seq && ch.numberedSinceRestore(): // another copy of this device is ahead
 		return c.losePlace(ch)
-	case ch.Kind == protocol.KindCheckIn: // decided before, its time has passed: ask again
+	case ch.Kind == protocol.KindCheckIn && !c.abandoned(ch): // decided before, its time has passed: ask again
 		use := ch.Use
 		c.state.Seq = max(c.state.Seq, a.Seq)
 		c.pop()

@@ -73,7 +73,7 @@ func keepsPlace(r *protocol.Request) bool {
 // It also waits for a server that is away. If none has answered in that time, the error is that of the last try.
 func (c *Client) WaitForSeat(ctx context.Context, use Use, wait Wait) (g *license.Grant, err error) {
 	err = c.Await(ctx, wait, func(extras Extras) (err error) {
-		g, err = c.CheckInWith(ctx, use, extras)
+		g, err = c.checkInOrDrop(ctx, use, extras)
 		return err
 	})
 	return g, err

@@ -12,6 +12,7 @@ import (
 	"muster/client"
 	"muster/internal/files"
 	"muster/internal/machine"
+	"muster/license"
 )
 
 // What tests of the package see beside its exported names.
@@ -28,6 +29,9 @@ var (
 
 // SetNow sets the clock that dates what is added.
 func (s *Spool) SetNow(now func() time.Time) { s.now = now }
+
+// AddUnder counts under a grant that has ended, as an adder does.
+func (s *Spool) AddUnder(g *license.Grant, count uint32) error { return s.count(g, "", count) }
 
 // Path is the folder of this process.
 func (s *Spool) Path() string { return s.own().path }

@@ -47,9 +47,10 @@ func unanswered(err error) bool { return errors.Is(err, client.ErrNoAnswer) && !
 func (s *Spool) adoptFrom(ctx context.Context, dirs []string, key *parsedKey) error {
 	var all []error
 	for _, dir := range dirs {
-		other := &Spool{options: s.options, ofOthers: true}
+		other := &Spool{options: s.options}
 		o := &other.options
 		o.Dir, o.User, o.answered, o.unstored, o.current = dir, "", nil, nil, &currentKey{}
+		o.ofOthers = true
 		o.current.Store(key)
 		if dir == s.options.Dir || !o.dir().owes() {
 			continue
@@ -79,7 +80,7 @@ func (d directory) owes() bool {
 }
 
 // owes says whether a folder has usage or a release to send. An unanswered check-in does not count: it would take a
-// seat for a user who has left.
+// seat for a program that has ended.
 func (f *folder) owes() bool {
 	releases := func(ch client.Change) bool { return ch.Kind == protocol.KindRelease }
 	return f.unsent() > 0 || slices.ContainsFunc(f.kept.State.Queue, releases)

@@ -56,6 +56,7 @@ type Options struct {
 	machine  machine.Facts // with the parts that the directory knows
 	drawn    bool          // the client UUID is the directory's, not the application's or a user's
 	roams    bool          // several machines have used the directory
+	ofOthers bool          // it only sends what another user has left, see adoptOthers
 	patience *patience.Run
 	unstored *unstored
 	answered func(item uint32, a *protocol.Answer)
@@ -82,8 +83,7 @@ type Spool struct {
 
 	dropClaim func() // nil without a claim
 
-	ofOthers bool   // it only sends what another user has left, see adoptOthers
-	alone    *tally // under a device license
+	alone *tally // under a device license
 	// works is false while the spool opens or releases: a grant that ends then is no event.
 	works    atomic.Bool
 	copies   copies
@@ -406,7 +406,11 @@ func (s *Spool) askForGrant(ctx context.Context, extras client.Extras) (*license
 		if s.seatFreed() { // the report may have been one of another folder
 			in.client.MarkSeatFreed()
 		}
-		return in.checkIn(ctx, s.options.Use, extras)
+		refusals, err := in.checkIn(ctx, s.options.Use, extras)
+		if err != nil && !s.WorksOffline() { // else the application runs, and wants the server's decision
+			in.client.DropUnwritten()
+		}
+		return refusals, err
 	}
 	refusals, err := s.with(ctx, checkIn)
 	for try := 0; try < crowdedMax && errors.Is(err, client.ErrCrowded); try++ {
@@ -652,10 +656,17 @@ func (s *Spool) abandoned(ctx context.Context, number int) (*folder, error) {
 		return nil, nil
 	case err != nil:
 		return nil, err
-	case !f.waits() || !f.serves(s.options.key()) || s.ofOthers && !f.owes():
+	case !f.serves(s.options.key()) || !f.owes() && !s.wantsCheckInOf(f):
 		return nil, f.close()
 	}
 	return f, nil
+}
+
+// wantsCheckInOf says whether a folder has an unanswered check-in for what this program asks for too. Any other one
+// stays there for the next start of its program [APP-12].
+func (s *Spool) wantsCheckInOf(f *folder) bool {
+	wanted := func(ch client.Change) bool { return s.options.wants(ch.Use) }
+	return !s.released.Load() && slices.ContainsFunc(f.kept.State.Queue, wanted)
 }
 
 func missing(err error) bool { return errors.Is(err, os.ErrNotExist) }

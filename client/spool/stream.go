@@ -41,7 +41,7 @@ func newStream(o *Options, f *folder) (*stream, error) {
 	co := o.clientOptions(f.kept.State)
 	co.Terms, co.Keep = protocol.TermCredit, f.keep
 	heard := &news{}
-	co.Answered, co.Decided = o.answered, heard.decided
+	co.Answered, co.Decided, co.Wanted = o.answered, heard.decided, o.wants
 	c, err := client.New(co)
 	unfit := err
 	if errors.Is(err, license.ErrUpdatesEnded) {
@@ -61,6 +61,9 @@ func newStream(o *Options, f *folder) (*stream, error) {
 	}
 	return &stream{folder: f, client: c, options: *o, unfit: unfit, news: heard}, nil
 }
+
+// wants says whether this program asks for a use, which may be nil.
+func (o *Options) wants(use *client.Use) bool { return !o.ofOthers && equal(use, &o.Use) }
 
 // clientOptions are those of a client that stores nothing.
 func (o *Options) clientOptions(state client.State) client.Options {

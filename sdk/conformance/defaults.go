@@ -41,8 +41,7 @@ func coveringGrant(w *world) {
 	checkInOfAnotherVersion(w, p)
 }
 
-// checkInOfAnotherVersion: a program sends the unanswered check-in of another version, and ignores its refusal.
-// Without background work, the call to send is the first that meets it.
+// checkInOfAnotherVersion: the failed check-in of a version that is not licensed does not fail another one's send.
 func checkInOfAnotherVersion(w *world, p project) {
 	open := func(version int) *device {
 		d := w.device("versions", "licenseKey", p.key, "product", "Cad", "modules", "", "version", version)

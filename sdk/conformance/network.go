@@ -21,6 +21,9 @@ type network struct {
 	connects map[net.Conn]bool
 	sent     int // messages of devices
 
+	breaksIn int           // pieces of requests and answers until the one that is lost; 0: none is
+	broken   chan struct{} // closed when it was
+
 	nextLag, laterLag time.Duration // of answers
 
 	listeners []net.Listener
@@ -82,6 +85,30 @@ func (n *network) loseAnswers() {
 	n.deaf = true
 }
 
+// breakAt loses the nth piece from now on, of a request or an answer, and takes the network down. With 0, none is lost.
+func (n *network) breakAt(nth int) (broken <-chan struct{}) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.breaksIn, n.broken = nth, make(chan struct{})
+	return n.broken
+}
+
+// breaks counts a piece, and says whether it is the one to lose.
+func (n *network) breaks() bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.breaksIn == 0 {
+		return false
+	}
+	n.breaksIn--
+	if n.breaksIn > 0 {
+		return false
+	}
+	n.down = true
+	close(n.broken)
+	return true
+}
+
 // setLag delays the next answer, and all later ones.
 func (n *network) setLag(next, later time.Duration) {
 	n.mu.Lock()
@@ -132,7 +159,7 @@ func (n *network) carry(device net.Conn, to string) {
 	var all []byte
 	for buffer := make([]byte, 64<<10); ; {
 		count, err := device.Read(buffer)
-		if err != nil {
+		if err != nil || n.breaks() {
 			return
 		}
 		all = append(all, buffer[:count]...)
@@ -193,7 +220,7 @@ func (n *network) answers(device, server net.Conn, deaf chan struct{}) {
 			return
 		default:
 		}
-		if err != nil {
+		if err != nil || n.breaks() {
 			return
 		}
 		time.Sleep(n.takeLag())

@@ -127,11 +127,13 @@ func TestBackground(t *testing.T) {
 	want(t, c.Problem(), native.OK)
 }
 
-// TestReleaseFails: the background goes on after a release that failed, also where nothing was granted yet.
+// TestReleaseFails: the background goes on after a release that failed, also without a grant.
 func TestReleaseFails(t *testing.T) {
 	proof.Slow(t)
 	s := start(t)
 	_, c := open(t, reader(t, s))
+	want(t, c.CheckIn(0), native.OK) // with its ticket, the next check-in leaves the machine
+	want(t, c.Release(0), native.OK)
 	s.Suspend()
 	c.Start()
 	if c.CheckIn(0) == nil || c.Release(0) == nil { // both wait behind the background, and the release behind the check-in

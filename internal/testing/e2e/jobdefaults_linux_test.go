@@ -102,6 +102,17 @@ func TestCommandsKeepTheirSeatAndGrant(t *testing.T) { // [APP-2] [APP-3]
 	h.ends(0, "it runs", "muster run --edition pro echo it runs")
 }
 
+func TestFailedCommandsTakeNoSeatLater(t *testing.T) { // [APP-12]
+	proof.Slow(t)
+	t.Parallel()
+	h, s, _ := hostWithItem(t, "device-yearly", "1")
+	s.Suspend()
+	h.ends(125, "not serving", "muster run --product Cad --wait 0s true & muster use --product Cad; wait $!")
+	s.Resume()
+	h.ends(125, "error 107", "muster use --product Cad --product-version 9")
+	h.wantUsed(0)
+}
+
 func needRoot(t *testing.T) {
 	t.Helper()
 	if os.Geteuid() != 0 {

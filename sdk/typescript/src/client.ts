@@ -58,6 +58,8 @@ export interface Options {
   hosted?: Hosted;
   /** For the SDK itself: the license is hosted, though this client asks no portal. See `forOthers`. */
   mayMove?: boolean;
+  /** For the SDK itself: this client only sends what others have left. See `forOthers`. */
+  ofOthers?: boolean;
   /** For the SDK itself: a newer license key of the same server, whose addresses count. */
   addressesOf?: string;
 }
@@ -65,7 +67,7 @@ export interface Options {
 /** The options of a client that only sends what another user or device has left, or a program that is ending. */
 export const forOthers = ({ hosted, ...options }: Options): Options => ({
   ...options, licenseKey: hosted?.purchase.licenseKey ?? options.licenseKey,
-  mayMove: options.mayMove || hosted !== undefined, onChange: undefined, onProblem: undefined,
+  mayMove: options.mayMove || hosted !== undefined, ofOthers: true, onChange: undefined, onProblem: undefined,
 });
 
 const PAUSE_MS = 300; // without a further use, before usage gets its number
@@ -98,6 +100,7 @@ function holderOf(options: Options, platform: Platform, state: State): Holder {
     use: { deployment: platform.deployment, ...options.use }, machine: platform.machine,
     board: platform.board, sharedUuid: platform.sharedUuid || state.user !== undefined, mayMove: options.mayMove,
     isPage: platform.deployment === "browser", twins: platform.twins, processName: platform.processName,
+    ofOthers: options.ofOthers,
   });
   if (isDeviceLicense(licenseKey)) return new Standalone(setup(), parseDeviceLicense(licenseKey));
   const listen = () => clock.listen();

@@ -1,5 +1,6 @@
 /** A device as the server knows it: its state, its place in a stream, and the changes that it sends. */
 
+import { EMPTY_RELEASE, isForeign, ownerSettles, withdraw } from "./abandoned.js";
 import type { Bytes } from "./bytes.js";
 import { equal } from "./bytes.js";
 import type { Uses } from "./counter.js";
@@ -219,7 +220,7 @@ export class Device extends Holder {
     let tag: number | undefined;
     let reports: number | undefined;
     for (let vain = 0, more = true; more; ) {
-      const [made, sending] = await this.#next((s) => {
+      const [made, sending, foreign] = await this.#next((s) => {
         reports ??= stream.reportsDue(s);
         return tag ?? first?.(s);
       });
@@ -227,8 +228,10 @@ export class Device extends Holder {
       if (!sending) break;
       const { change, fresh } = sending;
       if (fresh && change.body.kind === "report") this.#lastReport = { tag: change.tag, key: this.link.licenseKey };
-      const body = this.#complete(change.body, change.tag === tag ? wish : {});
-      const answer = await this.#exchange(sending, body);
+      const stored = foreign && change.number !== 0 ? EMPTY_RELEASE : change.body;
+      const body = this.#complete(stored, change.tag === tag ? wish : {});
+      const answer = await (foreign ? this.#sendForeign(sending, body) : this.#exchange(sending, body));
+      if (!answer) continue;
       if (body.kind === "check-in") this.#noteLabelAsked(body, answer);
       const { found, fault } = answer.kind === "granted" ? await this.#genuine(answer) : {};
       if (answer.kind === "accepted" && change.body.kind === "report") {
@@ -267,9 +270,10 @@ export class Device extends Holder {
     return result;
   }
 
-  /** Lets `make` add a change, and returns its tag with the change to send next. */
+  /** Lets `make` add a change, and returns its tag, the change to send next, and whether that is foreign. */
   async #next(make: (s: stream.State) => number | undefined) {
-    const take = (s: stream.State) => [make(s), stream.next(s, () => this.#ask(s))] as const;
+    const take = (s: stream.State) =>
+      [make(s), stream.next(s, () => this.#ask(s)), isForeign(s, this.use, this.#setup.ofOthers === true)] as const;
     if (!this.#needsPing(this.state)) {
       // The store may have newer usage than this.state.
       const next = await this.update((s) => (this.#needsPing(s) ? undefined : take(s)), this.state.stream === 0);
@@ -373,8 +377,18 @@ export class Device extends Holder {
     return validation || deployment === "browser" || deployment === "mobile" ? undefined : this.#setup.processName;
   }
 
+  /** Sends in the place of another program's check-in, see abandoned.ts. Undefined: there is no answer to apply. */
+  async #sendForeign(sending: stream.Sending, body: Body): Promise<Answer | undefined> {
+    await this.link.connect(); // an offline program must not wait
+    if (await ownerSettles(this.store, sending.change)) return undefined;
+    const answer = await this.#exchange(sending, body, 0);
+    if (answer.kind !== "no-stream" || answer.challenge === 0n) return answer;
+    await this.update((s) => withdraw(s, sending.change, this.#ask(s)));
+    return undefined;
+  }
+
   /** Sends a change, and again with the word that the server challenges it with. */
-  async #exchange(sending: stream.Sending, body: Body): Promise<Answer> {
+  async #exchange(sending: stream.Sending, body: Body, challengesMax = VAIN_MAX): Promise<Answer> {
     for (let shown = 0n, tries = 0; ; tries++) {
       const message = (id: number, on: number) => encodeChange(id, sending.place, body, shown, this.#show(body, on));
       const heard = this.clock.listen();
@@ -382,7 +396,8 @@ export class Device extends Holder {
       this.inStep = true;
       if (answer.kind === "granted" && !heard(answer.time)) throw serverClock();
       sending.again ||= again;
-      if (answer.kind !== "no-stream" || answer.challenge === 0n || answer.challenge === shown || tries === VAIN_MAX) return answer;
+      if (answer.kind !== "no-stream" || answer.challenge === 0n || answer.challenge === shown) return answer;
+      if (tries === challengesMax) return answer;
       shown = answer.challenge;
     }
   }
@@ -520,6 +535,8 @@ export class Device extends Holder {
   }
 
   async #askForGrant(wish: Wish): Promise<Grant> {
+    const worksOffline = (this.active && this.left > 0) || (await this.coveringLicense());
+    if (!worksOffline) await this.link.connect(); // a check-in that can't leave the machine is not stored [APP-12]
     for (let tries = 0, greeted = false; tries < VAIN_MAX; tries++) {
       const { answer, grant, fault } = await this.settle((s) => stream.pushCheckIn(s, this.#ask(s)).tag, wish);
       if (answer?.kind === "granted") {
@@ -574,7 +591,8 @@ export class Device extends Holder {
   /** Sends what has its number, without waiting for answers: the page is closing. The next visit settles it. */
   farewell(): void {
     void this.#presence.show(); // a page with a lock is not kept for the Back button
-    const { changes } = this.state;
+    const foreign = this.state.changes.findIndex((c) => c.body.kind === "check-in" && !this.#asks(c)); // [APP-12]
+    const changes = this.state.changes.slice(0, foreign < 0 ? undefined : foreign);
     if (!this.inStep || changes.length === 0 || changes[0]?.number === 0) return;
     this.link.farewell(changes.map((c) => (id) => encodeChange(id, stream.placeOf(this.state, c), c.body)));
   }

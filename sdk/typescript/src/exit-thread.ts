@@ -18,7 +18,8 @@ export async function send({ clients, flags, stoppedAt }: Order): Promise<void> 
   abandonLocks(stoppedAt);
   await Promise.allSettled(clients.map(async (options, i) => {
     let sent = true;
-    const client = await openOwn({ ...options, onProblem: ({ code }) => (sent &&= code !== "unsent") });
+    const own = { ...options, ofOthers: false };
+    const client = await openOwn({ ...own, onProblem: ({ code }) => (sent &&= code !== "unsent") });
     await client.close();
     await sendOthersOf(options);
     Atomics.store(flags, i, Number(sent));

@@ -19,6 +19,8 @@ export interface Setup extends Pick<Platform, "board" | "twins" | "processName" 
   use: Use;
   /** The license may move to another host. */
   mayMove?: boolean;
+  /** It only sends what others have left. */
+  ofOthers?: boolean;
   /** A page sends its changes when it closes, and can't note that. */
   isPage?: boolean;
 }

@@ -8,7 +8,7 @@ import { type Bytes, concat, random32 } from "./bytes.js";
 import { agree } from "./curve.js";
 import { MusterError, refusal } from "./errors.js";
 import type { Address, LicenseKey } from "./licensekey.js";
-import { type Answer, decodeAnswers } from "./messages.js";
+import { type Answer, decodeAnswers, encodePing } from "./messages.js";
 import * as records from "./records.js";
 import type { Timer } from "./timers.js";
 import { CALL_TIMEOUT_MS, FIRST_ADDRESS_MS, MAIN_RETRY_MS } from "./timing.js";
@@ -55,6 +55,8 @@ interface Time {
   share: number;
   end: number;
 }
+
+type Message = (id: number, connection: number) => Bytes;
 
 const urlOf = ({ transport, hostPort }: Address): string => `${transport}://${hostPort}/`;
 
@@ -125,7 +127,7 @@ export class Link {
    * Sends a message and brings its answer. `message` makes it each time that it goes out, for a connection, which has a number.
    * `again` says that it may have arrived more than once.
    */
-  async exchange(message: (id: number, connection: number) => Bytes): Promise<{ answer: Answer; again: boolean }> {
+  async exchange(message: Message, handshakeSuffices = false): Promise<{ answer: Answer; again: boolean }> {
     const end = performance.now() + this.#timeout;
     const id = this.#nextId();
     let again = false;
@@ -139,7 +141,8 @@ export class Link {
           // A node that does not serve yet may do so in the next round [HA-1].
           const electing = [...failures.values()].some((failure) => failure instanceof NotServing);
           const share = this.#share(end, i, Math.max(order.length - i, electing ? 2 : 1));
-          const answer = await this.#ask(this.#addresses[at] as Address, id, message, { share, end });
+          const address = this.#addresses[at] as Address;
+          const answer = await this.#ask(address, id, message, { share, end }, handshakeSuffices);
           this.#at = at;
           return { answer, again };
         } catch (error) {
@@ -160,6 +163,11 @@ export class Link {
       if (last) throw gaveUp(problem, failures);
       await this.#within(wait, (over) => new Promise((done) => over.addEventListener("abort", done)));
     }
+  }
+
+  /** Fails unless a server answers now. It costs no request where the next one needs a handshake anyway. */
+  async connect(): Promise<void> {
+    await this.exchange(encodePing, true);
   }
 
   /**
@@ -257,11 +265,12 @@ export class Link {
     return back ? all : [this.#at, ...all.filter((at) => at !== this.#at)];
   }
 
-  async #ask(address: Address, id: number, message: (id: number, connection: number) => Bytes, time: Time): Promise<Answer> {
+  async #ask(address: Address, id: number, message: Message, time: Time, handshakeSuffices: boolean): Promise<Answer> {
     for (let handshakes = 0; handshakes < 2; ) {
       if (!this.#session || this.#session.sealed >= SEALED_MAX) {
         handshakes++;
         this.#session = await this.#greet(address, time);
+        if (handshakeSuffices) return { id, kind: "pong", time: 0 };
       } else if (performance.now() > this.#renewal) {
         this.#renewal = performance.now() + 60_000;
         this.#session = await this.#greet(address, time, this.#session).catch(() => this.#session);

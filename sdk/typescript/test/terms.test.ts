@@ -86,8 +86,9 @@ test("a waiter checks in where the server can't read its question", async () => 
   const key = await oneSeat("rejected");
   const holder = await started(key, "Cad");
   let queued = false;
-  const older: typeof fetch = async (url, request) => // a question is much shorter than a check-in
-    (queued && (request!.body as Uint8Array).length < 120 ? new Response("", { status: 400 }) : fetch(url, request));
+  const isQuestion = ({ length }: Uint8Array) => length > 80 && length < 120; // between a ping and a check-in
+  const older: typeof fetch = async (url, request) =>
+    (queued && isQuestion(request!.body as Uint8Array) ? new Response("", { status: 400 }) : fetch(url, request));
   const onPosition = () => {
     queued = true;
     holder.release();

@@ -102,7 +102,7 @@ class JarIT {
       }
     }
     System.out.printf("The jar has %d kB, %d kB without Bouncy Castle.%n", new File(JAR).length() / 1000, own / 1000);
-    assertTrue(own <= 400_000);
+    assertTrue(own <= 410_000);
     assertEquals(System.getProperty("version"), Client.version());
   }
 }

@@ -68,6 +68,9 @@ final class Sender {
   void checkIn(Call call, Wish wish) {
     byte[] before = device.store.read(state -> state.license(device.use).grant);
     device.join();
+    if (!device.standing().valid() && !device.store.read(device::coveringIn).isPresent()) {
+      link.connect(call); // a check-in that can't leave the machine is not stored [APP-12]
+    }
     boolean greeted = false;
     for (int tries = 0; tries < VAIN_MAX; tries++) {
       long tag = device.update(call.remaining(), stream::checkIn);
@@ -233,7 +236,7 @@ final class Sender {
     for (int vain = 0; vain < VAIN_MAX; vain++) {
       Request request = device.update(call.remaining(), state -> {
         refill.accept(state);
-        return request(state, stream.next(state));
+        return next(state, tag);
       });
       if (request == null) {
         return null;
@@ -244,9 +247,16 @@ final class Sender {
         request.place = wish.place;
         request.renewal = wish.background && grantLasts(RENEWAL_MARGIN_MILLIS);
       }
+      if (request.abandoned) {
+        link.leaveHandshake(call);
+      }
       request.challenge = last != null && samePlace(last, request) ? answer.challenge : 0;
       last = request;
       answer = link.exchange(call, request);
+      if (request.abandoned && answer.challenge != 0) {
+        change(call, state -> stream.withdraw(state, request.tag));
+        continue;
+      }
       if (answer.challenge != 0 && answer.challenge != request.challenge || !settle(call, request, answer)) {
         continue;
       }
@@ -275,10 +285,25 @@ final class Sender {
     return ends;
   }
 
-  private Request request(DeviceState state, Change change) {
+  /**
+   * The request for the first change, or null. An empty release replaces an abandoned check-in with a number: the
+   * server takes whichever arrives first, and sees a resend in the other [APP-12]. The caller waits for the tag.
+   */
+  private Request next(DeviceState state, long tag) {
+    Change change = stream.next(state);
     if (change == null) {
       return null;
     }
+    boolean abandoned = change.tag != tag && stream.abandoned(state, device.programs);
+    if (abandoned && change.number != 0) {
+      return request(state, change.emptyRelease());
+    }
+    Request request = request(state, change);
+    request.abandoned = abandoned;
+    return request;
+  }
+
+  private Request request(DeviceState state, Change change) {
     Request request = new Request(change.type);
     request.uuid = device.uuid;
     request.stream = state.stream;

@@ -200,7 +200,7 @@ public final class Link {
     Answer answer = ticket == null ? null : route.ask(ticket, request, id);
     if (answer == null) {
       greet(null);
-      answer = route.ask(ticket, request, id);
+      answer = request.handshakeSuffices ? new Answer(Answer.PONG) : route.ask(ticket, request, id);
     }
     if (answer == null) {
       throw new Setback(Setback.Step.HANDSHAKE, "the server does not take the ticket that it gave", "try again", null);
@@ -250,6 +250,19 @@ public final class Link {
     if (answered == null) {
       exchange(call, new Request(Request.PING));
     }
+  }
+
+  /** Fails unless a server answers now. It costs no request where the next one needs a handshake anyway. */
+  public void connect(Call call) {
+    Request ping = new Request(Request.PING);
+    ping.handshakeSuffices = true;
+    exchange(call, ping);
+  }
+
+  /** Makes the next request use another connection than its handshake. The server then challenges a first contact. */
+  public void leaveHandshake(Call call) {
+    connect(call);
+    disconnect();
   }
 
   /** Whether the last answer came by datagram. */

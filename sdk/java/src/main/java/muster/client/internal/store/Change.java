@@ -32,6 +32,14 @@ public final class Change {
     this.tag = tag;
   }
 
+  /** A change with the same number and tag that has no effect. */
+  public Change emptyRelease() {
+    Change empty = new Change(Request.RELEASE, tag);
+    empty.item = Request.NO_ITEM;
+    empty.number = number;
+    return empty;
+  }
+
   static Change read(Reader in) {
     Change change = new Change(in.u8(), in.u32());
     change.item = in.u32();

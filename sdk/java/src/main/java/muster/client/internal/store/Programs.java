@@ -101,7 +101,11 @@ public final class Programs {
 
   /** Whether a program runs that has the use of a license. */
   boolean runs(License license) {
-    return Disk.list(folder, RUNNING + nameOf(license.use)).stream().anyMatch(Programs::isAlive);
+    return runsWith(license.use);
+  }
+
+  boolean runsWith(byte[] encodedUse) {
+    return Disk.list(folder, RUNNING + nameOf(encodedUse)).stream().anyMatch(Programs::isAlive);
   }
 
   /** It removes the file of a process that has ended. */

@@ -142,6 +142,29 @@ public final class Stream {
     return first;
   }
 
+  /**
+   * Whether the first change is the check-in of a program that has ended [APP-12]. One before a release belongs to that
+   * release. One for this use and without a number asks for the place that the other changes need.
+   */
+  public boolean abandoned(DeviceState state, Programs programs) {
+    Change first = state.queue.get(0);
+    boolean releases = state.queue.size() > 1 && state.queue.get(1).type == Request.RELEASE;
+    boolean asks = first.number == 0 && Arrays.equals(first.use, use);
+    return first.type == Request.CHECK_IN && !releases && !asks && !programs.runsWith(first.use);
+  }
+
+  /**
+   * Ends an abandoned check-in that the server has challenged, and so has not decided. In a stream it keeps its tag,
+   * and asks for this use: with another tag, a device that the server has just forgiven would look like a clone.
+   */
+  public void withdraw(DeviceState state, long tag) {
+    if (state.stream == 0) {
+      state.queue.removeIf(change -> change.tag == tag);
+    } else {
+      state.queue.stream().filter(change -> change.tag == tag).forEach(change -> change.use = use);
+    }
+  }
+
   /** Applies the answer to a request. False: another process has settled it meanwhile, and nothing changes. */
   public boolean settle(DeviceState state, Request sent, Answer answer) {
     Change first = state.queue.isEmpty() ? null : state.queue.get(0);

@@ -57,6 +57,12 @@ public final class Answer {
   /** Items, each followed by its revision. */
   public long[] ended = {};
 
+  /** An answer without fields. */
+  public Answer(int type) {
+    this.type = type;
+    id = 0;
+  }
+
   Answer(Msgpack fields) {
     type = (int) fields.number(0);
     id = fields.number(1);

@@ -29,6 +29,9 @@ public final class Request {
   /** The validation value is the name of the process, which the SDK has filled in. */
   public static final int TERM_PROCESS = 64;
 
+  /** The item of an empty release, which only uses up its number. */
+  public static final long NO_ITEM = 0xffffffffL;
+
   public final int type;
   public byte[] uuid;
   public long stream;
@@ -59,6 +62,10 @@ public final class Request {
   public byte[] place = Bytes.NONE;
   /** The check-in renews a grant in the background, with time to spare. The server is not told. */
   public boolean renewal;
+  /** No program wants this check-in any more. It may repeat a decision of the server, but must cause none. */
+  public boolean abandoned;
+  /** The ping is left out if the server has just answered a handshake. */
+  public boolean handshakeSuffices;
 
   public Request(int type) {
     this.type = type;
