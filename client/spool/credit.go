@@ -2,6 +2,7 @@ package spool
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"path/filepath"
@@ -20,8 +21,13 @@ type aside struct {
 	item   uint32
 	credit uint32 // as the server's newest answer says
 	waits  uint64 // not reported yet
-	left   uint64
+	left   uint64 // in a folder that this process can count in
+	locked uint64 // left in a folder that a stopped process keeps
+	unread error  // why nothing is known
 }
+
+// usedUp says that the device has no uses left, and that no lock or failing disk hides any.
+func (a aside) usedUp() bool { return a.left == 0 && a.locked == 0 && a.unread == nil }
 
 // creditElsewhere is the credit in the state of a client that uses the one of a shared folder. It is not zero, or the client
 // would renew its grant at once. It is not written to the disk: a process of an earlier version that goes on from there has
@@ -42,18 +48,24 @@ func (f *folder) limit(g *license.Grant) *client.Credit {
 // license does not limit that. With nothing left [Spool.Valid] is false, and Add returns
 // [client.ErrCredit]. Under a device license, these are its uses.
 func (s *Spool) Left() (uses uint64, limited bool) {
+	c, limited := s.credit()
+	return cmp.Or(c.left, c.locked), limited
+}
+
+// credit returns the uses that are left, and false where the license does not limit them.
+func (s *Spool) credit() (c aside, limited bool) {
 	own := s.own()
 	g := own.client.Grant()
 	if g == nil || g.Credit == 0 {
-		return 0, false
+		return aside{}, false
 	}
 	if s.alone != nil {
-		return s.alone.left(), true
+		return aside{left: s.alone.left()}, true
 	}
 	if limit := own.limit(g); limit != nil {
 		own.mu.Lock()
 		defer own.mu.Unlock()
-		return own.left(limit), true
+		return aside{left: own.left(limit)}, true
 	}
 	s.mu.Lock()
 	known := s.aside
@@ -61,40 +73,56 @@ func (s *Spool) Left() (uses uint64, limited bool) {
 	if known.item != g.Item || known.left == 0 { // others may have sent since
 		known = s.lookAside(g.Item)
 	}
-	return known.left, true
+	return known, true
+}
+
+// creditUsedUp says whether the license limits unreported usage, and all of that is used.
+func (s *Spool) creditUsedUp() bool {
+	c, limited := s.credit()
+	return limited && c.usedUp()
 }
 
 // lookAside looks what is set aside of an item for all processes. [Spool.Valid] rests on it, so it takes no lock: others
 // may be writing to their disk, and processes of earlier versions hold the lock while they talk to the server.
 func (s *Spool) lookAside(item uint32) aside {
-	o, used := s.here(), (*folder)(nil)
-	for n := foldersMax + 1; n <= foldersAll; n++ {
+	o, found := s.here(), aside{item: item}
+	locked, unread := uint64(0), error(nil)
+	for n := foldersMax + 1; n <= foldersAll && found.left == 0; n++ {
 		f := &folder{path: o.dir().folderPath(n), disk: o.Disk}
-		if s.held[n].Load() || f.look() != nil {
-			continue
-		}
-		switch f.fitToCount(o.fit(f), item, 1) {
-		case fitsWell:
-			return s.noteLeft(f)
-		case fitsOther:
-			used = f
+		err := f.look()
+		switch {
+		case missing(err), errors.Is(err, ErrDamaged):
+		case err != nil:
+			unread = err
+		case f.fitToCount(o.fit(f), item, 1) == fitsNot:
+		case s.locks[n].held():
+			locked = max(locked, f.aside().left)
+		default:
+			found = f.aside()
 		}
 	}
-	if used == nil {
-		return aside{item: item}
+	found.locked, found.unread = locked, unread
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if unread == nil || found.left > 0 { // else the last figure serves on
+		s.aside = found
 	}
-	return s.noteLeft(used)
+	return found
 }
 
-func (s *Spool) noteLeft(f *folder) aside {
+func (f *folder) aside() aside {
 	f.mu.Lock()
+	defer f.mu.Unlock()
 	credit := f.kept.State.Credit
-	now := aside{credit.Item, credit.Uses, f.waiting(func(item uint32) bool { return item == credit.Item }), f.left(&credit)}
-	f.mu.Unlock()
+	waits := f.waiting(func(item uint32) bool { return item == credit.Item })
+	return aside{item: credit.Item, credit: credit.Uses, waits: waits, left: f.left(&credit)}
+}
+
+func (s *Spool) noteLeft(f *folder) {
+	now := f.aside()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.aside = now
-	return now
 }
 
 // fitToCount is how well a shared folder serves for uses of a limited item.
@@ -240,7 +268,7 @@ func (s *Spool) takeSharedGrant() bool {
 
 // sendEarly makes Run send at once if less than half of the credit is left.
 func (s *Spool) sendEarly(g *license.Grant) {
-	if left, limited := s.Left(); limited && left < uint64(g.Credit+1)/2 {
+	if c, limited := s.credit(); limited && c.left < uint64(g.Credit+1)/2 {
 		s.wake()
 	}
 }

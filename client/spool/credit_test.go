@@ -281,11 +281,11 @@ func TestCreditBesideStoppedProcess(t *testing.T) {
 			defer stopped.Close()
 			for used := 0; used < 50; {
 				err := sp.Add("", 1)
-				if errors.Is(err, client.ErrCredit) {
+				if errors.Is(err, client.ErrCredit) || errors.Is(err, spool.ErrHeld) {
 					if err = sp.Send(t.Context()); errors.Is(err, spool.ErrHeld) {
 						err = nil // of what the stopped process keeps
 					}
-					if err == nil && !sp.Valid() { // as Run does
+					if err == nil && sp.RenewAt().IsZero() { // as Run does
 						_, err = sp.CheckIn(t.Context())
 					}
 				} else if err == nil {

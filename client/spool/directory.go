@@ -2,7 +2,6 @@ package spool
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"iter"
@@ -10,7 +9,6 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
-	"time"
 
 	"muster/client"
 	"muster/internal/files"
@@ -38,36 +36,17 @@ const asideName = "damaged"
 
 func (d directory) asidePath() string { return d.file(asideName) }
 
-// ErrHeld means that another process looks for a folder, and does not end that.
-var ErrHeld = errors.New("another process holds the directory: is it stopped?")
-
 // gate is held during the search for a folder, so that no other process finds one busy that
 // is only looked at. The end of ctx ends the wait for another process.
-func (d directory) gate(ctx context.Context) (io.Closer, error) {
-	path := d.gatePath()
-	for began := time.Now(); ; pause(began) {
-		gate, err := d.disk.Lock(path)
-		switch {
-		case !errors.Is(err, files.ErrLocked):
-			return gate, err
-		case ctx.Err() != nil:
-			return nil, fmt.Errorf("another process held %s: %w", path, ctx.Err())
-		case time.Since(began) >= gateMax:
-			return nil, fmt.Errorf("%w: %s", ErrHeld, path)
-		}
-	}
+func (d directory) gate(ctx context.Context) (gate io.Closer, err error) {
+	err = new(lockWait).take(ctx, d, func() (err error) {
+		gate, err = d.disk.Lock(d.gatePath())
+		return err
+	})
+	return gate, err
 }
 
 func (d directory) gatePath() string { return d.file("lock") }
-
-// A process holds the gate for some milliseconds, unless it was stopped meanwhile.
-const gateMax = 10 * time.Second
-
-// pause comes between two tries to get a lock. Hundreds of processes may wait: those that have
-// waited for long try less often.
-func pause(began time.Time) {
-	time.Sleep(min(max(time.Since(began)/8, 2*time.Millisecond), 50*time.Millisecond))
-}
 
 // replace writes a file beside the folders. The caller holds the gate.
 func (d directory) replace(path, kind string, v any) error {

@@ -35,6 +35,7 @@
 // # Files
 //
 //	lock              held while a process looks for a folder
+//	waiting           there while a process waits for that lock, see lock.go; a shared folder has one too
 //	device            the client UUID, if the application does not give one [CLI-4],
 //	                  and digests of the facts of its machines; device-copy has the same
 //	secret-…          a copy of the device key

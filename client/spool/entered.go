@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"io/fs"
 	"path/filepath"
 	"slices"
 
@@ -70,6 +71,17 @@ func (f *entryFiles) read() lastEntry {
 	return lastEntry{}
 }
 
+// unreadable returns the error of the disk, if that may hide an entry or its purchase.
+func (f *entryFiles) unreadable() error {
+	purchases := []string{f.purchaseAt(f.portal).path, f.purchaseAt(f.read().Portal).path}
+	for _, path := range slices.Concat(f.paths, purchases) {
+		if _, err := f.disk.Read(path); err != nil && !missing(err) {
+			return withOwnerRemedy(fmt.Errorf("the license that was entered last can't be read: %w", err), f.dir)
+		}
+	}
+	return nil
+}
+
 // write replaces the files that have another entry.
 func (f *entryFiles) write(licenseKey string) error {
 	e := lastEntry{f.portal, licenseKey}
@@ -105,8 +117,13 @@ func (o *StartOptions) startWithKey(f *entryFiles, entered bool) (*Spool, error)
 		if err := f.write(o.LicenseKey); err != nil {
 			o.Problem(err)
 		}
-	case !entered && !errors.Is(err, context.Canceled):
+	case !entered && !errors.Is(err, context.Canceled) && !directoryFails(err):
 		return nil, &BuyerError{fmt.Sprintf(sentences.KeptKeyFails, err), sentences.KeptKeyFailsRemedy, ErrBadCode}
 	}
 	return s, err
+}
+
+// directoryFails says whether an error is that of a lock or of the disk, and so says nothing about a license.
+func directoryFails(err error) bool {
+	return errors.Is(err, ErrHeld) || errors.Is(err, client.ErrNotKept) || errors.As(err, new(*fs.PathError))
 }

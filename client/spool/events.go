@@ -219,7 +219,7 @@ func (s *Spool) noteCheckIn(before *license.Grant, err error) {
 		s.noteFreed()
 	}
 	e := &s.events
-	left, limited := s.Left()
+	usedUp := s.creditUsedUp()
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	switch {
@@ -243,16 +243,16 @@ func (s *Spool) noteCheckIn(before *license.Grant, err error) {
 			e.refused = refusal
 		}
 	}
-	e.noCredit = limited && left == 0
+	e.noCredit = usedUp
 	e.setUsedUp()
 }
 
 // noteCredit notes whether the credit is used up.
 func (s *Spool) noteCredit() {
-	left, limited := s.Left()
+	usedUp := s.creditUsedUp()
 	s.events.mu.Lock()
 	defer s.events.mu.Unlock()
-	s.events.noCredit = limited && left == 0
+	s.events.noCredit = usedUp
 	s.events.setUsedUp()
 }
 

@@ -168,18 +168,17 @@ func (f *folder) reopen() error {
 	if f.lock != nil || f.closed {
 		return nil
 	}
-	for began := time.Now(); f.lock == nil; {
+	err := new(lockWait).take(context.Background(), directory{f.path, f.disk}, func() error {
 		lock, err := f.disk.LockDir(f.path)
-		if errors.Is(err, files.ErrLocked) {
-			err = waitForFolder(context.Background(), began)
-		} else if err == nil {
+		if err == nil {
 			f.lock = lock
 		}
-		if err != nil {
-			return err
-		}
+		return err
+	})
+	if err != nil {
+		return err
 	}
-	err := f.reread()
+	err = f.reread()
 	if err != nil {
 		_ = f.lock.Close()
 		f.lock = nil
@@ -282,7 +281,8 @@ func (f *folder) look() error {
 	}
 	for _, name := range names {
 		s := sheet{}
-		if strings.HasPrefix(name, "sheet-") && read(f.disk, f.file(name), "sheet", &s) == nil {
+		isSheet := strings.HasPrefix(name, "sheet-") && !strings.HasSuffix(name, files.BesideSuffix)
+		if isSheet && read(f.disk, f.file(name), "sheet", &s) == nil {
 			f.sheets = append(f.sheets, s)
 		}
 	}

@@ -47,7 +47,7 @@ func TestSendBehindAStoppedProcess(t *testing.T) {
 	defer must(files.OS{}.Lock(filepath.Join(dir, "lock"))).Close()
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if err := sp.Send(ctx); !errors.Is(err, context.Canceled) || strings.Count(err.Error(), "held") != 1 {
+	if err := sp.Send(ctx); !errors.Is(err, context.Canceled) || strings.Count(err.Error(), "holds") != 1 {
 		t.Errorf("error %v, want the end of the context, once", err)
 	}
 }

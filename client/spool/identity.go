@@ -48,12 +48,13 @@ func (o *Options) identify() (damage, err error) {
 	if err := files.MakeDir(o.Disk, o.Dir); err != nil {
 		return nil, err
 	}
+	o.machine, o.drawn = readMachine(), o.UUID == (license.UUID{})
+	machine.Present() // both read the hardware once in a run, which must not keep others waiting at the gate
 	gate, err := o.dir().gate(context.Background())
 	if err != nil {
 		return nil, err
 	}
 	defer gate.Close()
-	o.machine, o.drawn = readMachine(), o.UUID == (license.UUID{})
 	if o.drawn && o.Copied == CopyIsNew {
 		part, err := o.dir().ownPart()
 		if err != nil {

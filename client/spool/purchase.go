@@ -79,7 +79,7 @@ func (o *StartOptions) exchangeCode(ctx context.Context, f *entryFiles) error {
 }
 
 // find takes the kept purchase, unless another code was entered.
-func (h *hosted) find(ctx context.Context, f *entryFiles, entered string) *BuyerError {
+func (h *hosted) find(ctx context.Context, f *entryFiles, entered string) error {
 	h.bought, h.keeps = h.file.read()
 	found := h.keeps
 	if !found {
@@ -89,11 +89,17 @@ func (h *hosted) find(ctx context.Context, f *entryFiles, entered string) *Buyer
 		return nil
 	}
 	if entered == "" {
+		if err := f.unreadable(); err != nil {
+			return err
+		}
 		return &BuyerError{sentences.CodeMissing, sentences.CodeMissingRemedy, ErrBadCode}
 	}
 	bought, bad := h.portal.await(ctx, entered)
+	if bad != nil {
+		return bad
+	}
 	h.bought, h.keeps = bought, false
-	return bad
+	return nil
 }
 
 // formerPurchase is the purchase under the portal that the program named before, with its page on the present one.

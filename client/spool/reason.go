@@ -22,6 +22,7 @@ var (
 // NotValid is why an application may not work. [errors.Is] finds its cause: [client.ErrNoGrant],
 // [ErrGrantOver], [client.ErrCredit] or [ErrElsewhere]. A device license may also not verify, which is
 // [license.ErrGrant]. [client.CodeOf] finds 125 where the license's updates have ended before this release.
+// While a credit can't be read, the cause is the error of the disk.
 type NotValid struct {
 	Item   string // "LicenseId/ItemId" of the grant, or empty
 	What   string // what happened
@@ -45,6 +46,8 @@ func (s *Spool) Reason() error {
 	}
 	return nil // a check-in has just ended
 }
+
+const unreadRemedy = "correct that, and call again"
 
 func (s *Spool) reason() *NotValid {
 	if s.alone != nil {
@@ -71,10 +74,13 @@ func (s *Spool) reason() *NotValid {
 	case now >= g.ActiveUntil:
 		return lost.addRefusal(grantOver(g, now))
 	}
-	if left, limited := s.Left(); limited && left == 0 {
-		return creditUsed(g)
+	switch c, limited := s.credit(); {
+	case !limited || c.left > 0 || c.locked > 0:
+		return nil
+	case c.unread != nil:
+		return &NotValid{"", "the license directory can't be read: " + c.unread.Error(), unreadRemedy, c.unread}
 	}
-	return nil
+	return creditUsed(g)
 }
 
 // seatLost says whether the device has no grant because its seat was freed [SEAT-2].

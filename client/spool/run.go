@@ -150,6 +150,6 @@ func (s *Spool) pressing() bool {
 	if g == nil || s.Elsewhere() {
 		return !s.released.Load()
 	}
-	left, limited := s.Left()
-	return s.Now().Add(slot).Unix() >= g.ActiveUntil || limited && left < uint64(g.Credit+1)/2
+	c, limited := s.credit()
+	return s.Now().Add(slot).Unix() >= g.ActiveUntil || limited && c.left < uint64(g.Credit+1)/2
 }

@@ -159,6 +159,22 @@ func (s *Spool) closeSender() {
 // leave counts usage in a shared folder. Where the license limits unreported usage, the folder has to
 // be one for which the server has set uses aside.
 func (s *Spool) leave(g *license.Grant, line protocol.Line) error {
+	s.leaving.Lock()
+	defer s.leaving.Unlock()
+	err := s.countShared(g, line)
+	if g.Credit == 0 || !errors.Is(err, ErrTaken) && !errors.Is(err, ErrHeld) && !errors.Is(err, client.ErrCredit) {
+		return err
+	}
+	switch c := s.lookAside(g.Item); {
+	case c.locked >= uint64(line.Count):
+		return fmt.Errorf("%s: %w", s.options.Dir, ErrHeld)
+	case c.unread != nil:
+		return c.unread
+	}
+	return client.ErrCredit
+}
+
+func (s *Spool) countShared(g *license.Grant, line protocol.Line) error {
 	if s.own().isClosed() {
 		return ErrClosed
 	}
@@ -172,12 +188,6 @@ func (s *Spool) leave(g *license.Grant, line protocol.Line) error {
 		}
 		return fitsWell // its stream serves for all items
 	}, false)
-	if errors.Is(err, ErrTaken) && limited {
-		s.mu.Lock()
-		s.aside = aside{}
-		s.mu.Unlock()
-		return client.ErrCredit
-	}
 	if err != nil {
 		return err
 	}
@@ -207,6 +217,8 @@ func (s *Spool) borrow(ctx context.Context, fits func(*folder) fit, sends bool) 
 				return nil, how, errors.Join(err, f.close())
 			}
 			return f, how, nil
+		case !busy && s.anyHeld():
+			return nil, how, fmt.Errorf("%s: %w", s.options.Dir, ErrHeld)
 		case !busy:
 			return nil, how, ErrTaken
 		}
@@ -214,6 +226,16 @@ func (s *Spool) borrow(ctx context.Context, fits func(*folder) fit, sends bool) 
 			return nil, how, err
 		}
 	}
+}
+
+// anyHeld says whether a stopped process keeps one of the shared folders.
+func (s *Spool) anyHeld() bool {
+	for n := foldersMax + 1; n <= foldersAll; n++ {
+		if s.locks[n].held() {
+			return true
+		}
+	}
+	return false
 }
 
 // lookForShared opens the best shared folder. busy: other processes are sending from some.
@@ -234,8 +256,8 @@ func (s *Spool) lookForShared(ctx context.Context, fits func(*folder) fit, sends
 		case errors.Is(err, files.ErrLocked):
 			busy = true
 			continue
-		case errors.Is(err, ErrHeld):
-			continue // as if it was not there
+		case errors.Is(err, ErrHeld) && ctx.Err() == nil:
+			continue // another one may serve
 		}
 		if err == nil {
 			if how := fits(f); how < best {
@@ -259,24 +281,17 @@ func (s *Spool) openShared(ctx context.Context, number int, sends bool) (f *fold
 			return nil, err
 		}
 	}
-	for began := time.Now(); ; {
-		f, damage, err := openFolder(path, s.options.dir().asidePath(), s.options.Disk)
+	err = s.locks[number].take(ctx, directory{path, s.options.Disk}, func() (err error) {
+		var damage error
+		f, damage, err = openFolder(path, s.options.dir().asidePath(), s.options.Disk)
 		s.damaged(damage)
-		if errors.Is(err, files.ErrLocked) {
-			if err = ErrHeld; !s.held[number].Load() {
-				err = waitForFolder(ctx, began)
-			}
-			if err == nil {
-				continue
-			}
-		}
-		s.held[number].Store(errors.Is(err, ErrHeld))
-		if err != nil {
-			return nil, errors.Join(err, sending.Close())
-		}
-		f.yields, f.sending = sends, sending
-		return f, nil
+		return err
+	})
+	if err != nil {
+		return nil, errors.Join(err, sending.Close())
 	}
+	f.yields, f.sending = sends, sending
+	return f, nil
 }
 
 // lockToSend takes the lock of the process that sends. If that one has stopped, it is passed over: when it goes on, it finds
@@ -292,11 +307,18 @@ func (s *Spool) lockToSend(path string) (io.Closer, error) {
 
 // waitForSender waits for a moment, and at most gateMax for a process that may have stopped while it sends.
 func (s *Spool) waitForSender(ctx context.Context, began *time.Time) error {
-	err := waitForFolder(ctx, *began)
-	if errors.Is(err, ErrHeld) && !s.passes.Swap(true) {
-		*began, err = time.Now(), nil
+	if err := ctx.Err(); err != nil {
+		return fmt.Errorf("another process is still sending: %w", err)
 	}
-	return err
+	if time.Since(*began) < gateMax {
+		pause(*began)
+		return nil
+	}
+	if s.passes.Swap(true) {
+		return fmt.Errorf("%s: %w", s.options.Dir, ErrHeld)
+	}
+	*began = time.Now()
+	return nil
 }
 
 // begin makes a folder that was never used, or in which nothing waits, one of this device. What is
@@ -324,16 +346,4 @@ func (s *Spool) openFree(ctx context.Context, number int) (f *folder, err error)
 			return nil, err
 		}
 	}
-}
-
-// waitForFolder waits for a moment, as long as the whole wait is not over.
-func waitForFolder(ctx context.Context, began time.Time) error {
-	if err := ctx.Err(); err != nil {
-		return fmt.Errorf("another process holds a folder: %w", err)
-	}
-	if time.Since(began) >= gateMax {
-		return ErrHeld
-	}
-	pause(began)
-	return nil
 }

@@ -92,8 +92,8 @@ type Spool struct {
 	problem  func(error)                  // that of Start, or nil
 	seatKept atomic.Pointer[client.Error] // by the last Release
 
-	held   [foldersAll + 1]atomic.Bool // shared folders that a stopped process has locked
-	passes atomic.Bool                 // over a process that has stopped while it sends
+	locks  [foldersAll + 1]lockWait // of the shared folders
+	passes atomic.Bool              // over a process that has stopped while it sends
 
 	// talking is held by calls that talk to the server, and alone by shareCredit.
 	talking sync.RWMutex
@@ -101,6 +101,8 @@ type Spool struct {
 	adding sync.RWMutex
 
 	adopting sync.Mutex
+	// leaving is held while counting in a shared folder: goroutines wait here in order, and only one at its lock.
+	leaving sync.Mutex
 
 	// seat is held by Run while it renews, and by Release: Run takes no seat again that the
 	// application has given back.
@@ -303,7 +305,7 @@ func (s *Spool) RenewAt() time.Time {
 	if s.seatFreed() {
 		return time.Time{}
 	}
-	if left, limited := s.Left(); limited && left == 0 && own.limit(own.client.Grant()) == nil {
+	if c, limited := s.credit(); limited && c.left == 0 && own.limit(own.client.Grant()) == nil {
 		if s.hasNoFolder() || s.lookAside(own.client.Grant().Item).credit == 0 { // else a report brings more
 			return time.Time{}
 		}
@@ -449,7 +451,8 @@ func (s *Spool) tell(refusals []error) {
 // After an error the count may not be kept: call again. The grant may be over, but
 // there has to be one. Where the license limits unreported usage, count
 // before the result is used: with [client.ErrCredit] nothing is counted, and it can't be
-// used. Counts from 1 to [protocol.MaxLineCount]; 0 does nothing.
+// used. [ErrHeld] says that a stopped process keeps the credit locked.
+// Counts from 1 to [protocol.MaxLineCount]; 0 does nothing.
 func (s *Spool) Add(module string, count uint32) error {
 	return s.restoring(func() error { return s.add(module, count) })
 }

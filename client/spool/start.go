@@ -187,7 +187,7 @@ func (s *Spool) getGrant(o *StartOptions) error {
 	}
 	ctx, cancel := within(o.Context, o.Wait) // Options.Timeout ends each exchange
 	defer cancel()
-	if left, limited := s.Left(); limited && left == 0 && s.Unsent() > 0 {
+	if s.creditUsedUp() && s.Unsent() > 0 {
 		if err := s.Send(ctx); err != nil && !refused(err) {
 			return fmt.Errorf("%w, and %w", creditUsed(s.Grant()), err)
 		}

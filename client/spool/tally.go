@@ -123,10 +123,10 @@ func (t *tally) keepTime(c *counts) {
 	}
 }
 
-// left is how many uses the license has left; 0 while the file can't be read.
+// left is how many uses the license has left. While the disk fails, the last known count serves: add reports the disk.
 func (t *tally) left() uint64 {
 	c, err := t.read()
-	if err != nil {
+	if errors.Is(err, ErrDamaged) {
 		return 0
 	}
 	t.client.NotBefore(time.UnixMilli(int64(c.Times.Seen))) // another process may have dropped the counts since

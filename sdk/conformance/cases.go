@@ -111,6 +111,7 @@ var cases = []namedCase{
 	{"activation code: another host that is full", fifth(newHostIsFull)},
 	{"activation code: a deleted directory", fifth(deletedCode)},
 	{"activation code: a pasted license key", fifth(pastedKey)},
+	{"activation code: a last entry that can't be read", fifth(unreadableEntry)},
 	{"activation code: another portal address", fifth(otherPortal)},
 	{"activation code: a portal that redirects", fifth(redirectingPortal)},
 	{"activation code: entered again after an upgrade", fifth(enteredAgain)},

@@ -49,6 +49,24 @@ func pastedKey(s *shop) {
 	s.restarts(late, replaced.Code)
 }
 
+// unreadableEntry: a disk that fails is no reason to ask for a code. A folder in its place makes a file unreadable.
+func unreadableEntry(s *shop) {
+	if s.w.sdk.phone {
+		panic(cannot{errors.New("an app has storage of its own")})
+	}
+	d := s.device("d", "")
+	must(s.Arrived(s.sold.License))
+	s.restarts(d, s.licenseKey())
+	entries, err := filepath.Glob(filepath.Join(s.w.home, "d", "*entered-*"))
+	must(err)
+	for _, path := range entries {
+		must(errors.Join(os.Remove(path), os.Mkdir(path, 0o700)))
+	}
+	if answer, code := d.try("launch", "licenseKey", ""); code != "BAD_DIRECTORY" && code != "DISK_FAILED" {
+		fail("launch gave %q, want an error of the directory: %v", code, answer["text"])
+	}
+}
+
 // otherPortal: an update that names another portal keeps the code, and the device with the only seat.
 func otherPortal(s *shop) {
 	d := s.launched("d", s.sold.Code)

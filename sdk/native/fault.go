@@ -70,6 +70,9 @@ var remedies = map[Code]string{
 	Internal:         "report this to the maker of the application",
 }
 
+// heldRemedy ends [spool.ErrHeld]. A directory of its own, the remedy of its code, would cost the process a seat.
+const heldRemedy = "continue or end it if it is stopped, and call again"
+
 // kinds are the errors of the Go SDK that have a code of their own. The first that an
 // error wraps counts.
 var kinds = []struct {
@@ -136,6 +139,9 @@ func faultOf(err error, otherwise Code) *Fault {
 			return &Fault{Code: BadDirectory, What: what, Remedy: remedy}
 		}
 	}
+	if errors.Is(err, spool.ErrHeld) {
+		return &Fault{Code: code, What: withoutRemedy(plain(err)), Remedy: heldRemedy}
+	}
 	if errors.Is(err, client.ErrNoServer) {
 		return &Fault{Code: code, What: plain(err), Remedy: "leave this call out under a device license"}
 	}
@@ -166,7 +172,7 @@ var ownRemedies = strings.NewReplacer(
 	": check in first", "", ": connect, and send it", "", ": connect, and send them", "",
 	"; copy it again as a whole", "", "; try again later", "", "; check in later", "",
 	": have the operator set it right", "", ": connect to them, or give this process a directory of its own", "",
-	"; copy the license key or the device license again as a whole", "",
+	"; copy the license key or the device license again as a whole", "", ": "+heldRemedy, "",
 )
 
 // withoutRemedy keeps a fault from saying its remedy twice.

@@ -16,7 +16,7 @@ func TestRemedyIsSaidOnce(t *testing.T) {
 	for err, twice := range map[error]string{
 		client.ErrNoGrant: "check in", client.ErrCredit: "connect", spool.ErrFull: "connect", spool.ErrTaken: "give",
 		client.ErrServerBusy: "later", client.ErrCrowded: "later", client.ErrServerClock: "operator", badKey: "copy",
-		noKey: "copy",
+		noKey: "copy", spool.ErrHeld: "stopped",
 	} {
 		if text := Explain(err).Error(); strings.Count(text, twice) != 1 {
 			t.Errorf("%q, want %q once", text, twice)

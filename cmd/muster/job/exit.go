@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/client"
+	"muster/client/spool"
 	"muster/license"
 	"muster/protocol"
 )
@@ -77,7 +78,7 @@ func (u unanswered) Unwrap() error { return u.error }
 // markUnanswered takes the error of a request, which may be nil.
 func markUnanswered(err error) error {
 	local := errors.Is(err, license.ErrGrant) || errors.Is(err, client.ErrNotKept) ||
-		errors.Is(err, client.ErrServerClock) || errors.Is(err, client.ErrFIPSOnly)
+		errors.Is(err, client.ErrServerClock) || errors.Is(err, client.ErrFIPSOnly) || errors.Is(err, spool.ErrHeld)
 	if err == nil || refused(err) || local {
 		return err
 	}

@@ -40,13 +40,14 @@ const DRAFT = /^state\.(\d+|muster)\.new$/; // the second is that of earlier ver
 export async function takeLock(dir: string): Promise<Lock> {
   const mine = join(dir, `lock.${process.pid}.${crypto.randomUUID()}`); // threads share the number
   checkLinks(dir);
-  const began = performance.now();
+  let seen = { number: -1, since: 0 }; // a wait fails only if one lock stays, however many come before this one
   try {
     for (let wait = 1; ; ) {
       const last = await newestLock(dir);
       const before = join(dir, `lock-${last.number}`);
       if (!last.free && (await isHeld(before))) {
-        if (performance.now() - began > WAIT_MS) throw await taken(before);
+        if (last.number !== seen.number) seen = { number: last.number, since: performance.now() };
+        if (performance.now() - seen.since > WAIT_MS) throw await taken(before);
         await pause(wait * (0.5 + Math.random()));
         wait = Math.min(2 * wait, 32);
         continue;

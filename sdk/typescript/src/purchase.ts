@@ -60,6 +60,11 @@ export class Keeper {
     return (await Promise.all(this.#entries.map((name) => this.#entry(name)))).find(({ portal }) => portal) ?? {};
   }
 
+  /** Throws if the storage can't be read: the last entry may be there later. */
+  async checkEntries(): Promise<void> {
+    for (const name of this.#entries) await this.shelf.getItem(name);
+  }
+
   async writeEntry(licenseKey?: string): Promise<void> {
     const text = JSON.stringify({ portal: this.portal, licenseKey });
     for (const name of this.#entries) {
@@ -115,7 +120,10 @@ async function findHosted(text: string, portal: Portal, keeper: Keeper, last: La
   const own = await read();
   const kept = own ?? (await read(last.portal));
   if (kept && (!code || code === kept.code)) return new Hosted(portal, keeper, kept, own ? undefined : 0);
-  if (!code) throw buyerError("bad-code", CODE_MISSING, CODE_MISSING_REMEDY);
+  if (!code) {
+    await keeper.checkEntries();
+    throw buyerError("bad-code", CODE_MISSING, CODE_MISSING_REMEDY);
+  }
   const began = performance.now();
   const { purchase, error } = await portal.ask(code, { timeout: CALL_TIMEOUT_MS, patient: true, signal });
   if (!purchase) throw error;

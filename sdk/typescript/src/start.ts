@@ -29,6 +29,9 @@ export interface StartOptions
   onProblem?: (problem: MusterError) => void;
 }
 
+/** These say nothing about a license. */
+const OF_STORAGE: unknown[] = ["not-kept", "in-use"];
+
 /** Opens a client, and gets a grant for it. After a failure, the client is closed. */
 export type Attempt<Located> = (options: Located) => Promise<Client>;
 
@@ -65,7 +68,7 @@ export async function startWith<Located extends Options>(
     if (!onProblem) warnOfGrace(client);
     return client;
   } catch (error) {
-    if (!opened || hosted || !(error instanceof MusterError)) throw error;
+    if (!opened || hosted || !(error instanceof MusterError) || OF_STORAGE.includes(error.code)) throw error;
     if (NO_ROOM.includes(error.code)) await keeper?.writeEntry(licenseKey);
     // No portal can replace a kept key that fails, so the program has to ask its user again.
     else if (!entered) throw buyerError("bad-code", KEPT_KEY_FAILS(error.message), KEPT_KEY_FAILS_REMEDY);

@@ -1,7 +1,7 @@
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, utimesSync, writeFileSync } from "node:fs";
+import { linkSync, mkdirSync, mkdtempSync, readdirSync, rmSync, utimesSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { openFolder } from "../src/folder.js";
 import { draftName, holds, release, takeLock } from "../src/lock.js";
 
@@ -40,4 +40,18 @@ test("a lock whose file was deleted shares nothing with the next one of its numb
   expect(draftName(second)).not.toBe(draftName(first));
   await release(first);
   expect([await holds(first), await holds(second), readdirSync(dir)]).toEqual([false, true, ["lock-1"]]);
+});
+
+test("a wait for the lock goes on while others take turns", async () => {
+  const dir = folder();
+  const first = await takeLock(dir);
+  let [looks, number] = [0, first.number];
+  const now = vi.spyOn(performance, "now").mockImplementation(() => {
+    // At each look at the clock, another process has had the lock for 10 seconds.
+    if (++looks < 20) linkSync(join(dir, `lock-${first.number}`), join(dir, `lock-${++number}`));
+    else writeFileSync(join(dir, `free-${number}`), "");
+    return looks * 10_000;
+  });
+  onTestFinished(() => now.mockRestore());
+  expect((await takeLock(dir)).number).toBe(number + 1);
 });

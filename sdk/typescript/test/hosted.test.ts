@@ -137,3 +137,20 @@ describe("with a vendor who hosts", () => {
     expect(client.reason?.message).toContain(`${shop.portal}c/${shop.code}`);
   });
 });
+
+test("a disk that fails in the start with a kept key is no reason to ask for another one", async () => {
+  const server = await TestServer.start();
+  onTestFinished(() => server.close());
+  const options = { dir: mkdtempSync(join(home, "kept-")), portal: "http://127.0.0.1:1/", version: 3 };
+  const first = await start(server.licenseKey, server.vendorKey, "Reader", options);
+  await first.release();
+  await first.close();
+  const state = join(options.dir, "state.muster");
+  const breaking: typeof fetch = (...request) => {
+    rmSync(state, { recursive: true });
+    mkdirSync(state);
+    return fetch(...request);
+  };
+  const second = start("", server.vendorKey, "Reader", { ...options, fetch: breaking });
+  await expect(second).rejects.toMatchObject({ code: "not-kept" });
+});

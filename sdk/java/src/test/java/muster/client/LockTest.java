@@ -47,6 +47,18 @@ class LockTest extends WithServer {
   }
 
   @Test
+  void aKeptKeyIsNotBlamed() throws Exception {
+    Options options = new Options().directory(home).version(3).portal("http://127.0.0.1:1/");
+    try (Client first = Client.start(server.licenseKey, server.vendorKey, "Reader", options)) {
+      first.release();
+    }
+    RandomAccessFile held = lock();
+    try (held) {
+      ClientTest.refused(Code.TOO_MANY_PROCESSES, () -> Client.start("", server.vendorKey, "Reader", options));
+    }
+  }
+
+  @Test
   void aCallBehindAWaitingOneNamesTheLock() throws Exception {
     try (Client client = server.checkedIn(home)) {
       FutureTask<Grant> first = new FutureTask<>(() -> client.checkIn(Duration.ofMinutes(5)));

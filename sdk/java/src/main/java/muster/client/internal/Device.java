@@ -132,10 +132,19 @@ class Device {
 
   /** Changes the state, and keeps the time with it. */
   <T> T update(long waitMillis, Function<DeviceState, T> change) {
-    return store.update(waitMillis, state -> {
+    return store.update(waitMillis, withTime(change));
+  }
+
+  /** The same for uses under a limit, which are refused only if another process has stopped with the lock. */
+  <T> T updateInTurn(Function<DeviceState, T> change) {
+    return store.updateInTurn(Store.WAIT_MILLIS, withTime(change));
+  }
+
+  private <T> Function<DeviceState, T> withTime(Function<DeviceState, T> change) {
+    return state -> {
       storeTime(state.times);
       return change.apply(state);
-    });
+    };
   }
 
   void storeTime(Times kept) {
@@ -275,7 +284,7 @@ class Device {
     }
     VerifiedGrant under = earlier == null ? standing().grant : earlier;
     if (under != null && under.credit > 0) { // the limit holds only under the lock
-      return update(Store.WAIT_MILLIS, counting);
+      return updateInTurn(counting);
     }
     stalled = true;
     store.leave(line(under, module, count, clock.now()));

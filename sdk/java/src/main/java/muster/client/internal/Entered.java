@@ -3,7 +3,9 @@ package muster.client.internal;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Consumer;
 import muster.client.Code;
 import muster.client.MusterException;
@@ -16,6 +18,9 @@ import muster.client.internal.wire.VendorKeys;
 
 /** The text that a program starts with. With a portal it is kept, and an empty one stands for the last [HOST-4]. */
 public final class Entered {
+  /** These say nothing about a license. */
+  private static final Set<Code> OF_DIRECTORY = EnumSet.of(Code.DISK_FAILED, Code.TOO_MANY_PROCESSES);
+
   private final boolean empty;
   /** One for each vendor key, and one for the portal: an update may change either of them. None without a portal. */
   private final List<Path> files = new ArrayList<>();
@@ -43,9 +48,15 @@ public final class Entered {
     LastEntry last = LastEntry.read(files);
     text = empty ? last.licenseKey : text;
     if (!isKey(text)) {
-      Purchase former = Purchase.read(Purchase.fileIn(folder, product, last.portal));
-      hosted = Hosted.find(text, portal, Purchase.fileIn(folder, product, portal.address),
-          former == null ? null : former.moved(last.portal, portal.address), call);
+      Path own = Purchase.fileIn(folder, product, portal.address);
+      Path formerFile = Purchase.fileIn(folder, product, last.portal);
+      Purchase former = Purchase.read(formerFile);
+      if (empty && former == null && Purchase.read(own) == null) {
+        files.forEach(LastEntry::checkReadable);
+        LastEntry.checkReadable(own);
+        LastEntry.checkReadable(formerFile);
+      }
+      hosted = Hosted.find(text, portal, own, former == null ? null : former.moved(last.portal, portal.address), call);
     }
   }
 
@@ -84,7 +95,8 @@ public final class Entered {
   /** No portal can replace a kept key that fails. The error is then BAD_CODE, so the program asks its user again. */
   public RuntimeException explain(RuntimeException failure) {
     boolean keptKey = empty && hosted == null;
-    if (!keptKey || !(failure instanceof MusterException) || lacksRoom(failure)) {
+    if (!keptKey || !(failure instanceof MusterException) || lacksRoom(failure)
+        || OF_DIRECTORY.contains(((MusterException) failure).code())) {
       return failure;
     }
     return new MusterException(Code.BAD_CODE, String.format(Sentences.KEPT_KEY_FAILS, failure.getMessage()),

@@ -137,7 +137,7 @@ final class Standalone extends Device {
       throw fault;
     }
     ordinal(license, module);
-    long left = license.credit == 0 ? count : update(Store.WAIT_MILLIS, state -> spend(state, count));
+    long left = license.credit == 0 ? count : updateInTurn(state -> spend(state, count));
     if (left < count) {
       throw Standing.usesSpent(license, left, code);
     }

@@ -1,10 +1,13 @@
 package muster.client.internal.store;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
+import muster.client.Code;
 import muster.client.MusterException;
+import muster.client.internal.Faults;
 import muster.client.internal.wire.Malformed;
 
 /** What the user of a program with a portal has entered last. The native SDKs share its files [HOST-4]. */
@@ -37,6 +40,17 @@ public final class LastEntry {
       }
     }
     return new LastEntry("", "");
+  }
+
+  /** Throws if the disk may hide an entry or a purchase. The user would be asked for a code that is there. */
+  public static void checkReadable(Path file) {
+    try {
+      if (!Files.notExists(file)) {
+        Disk.read(file);
+      }
+    } catch (IOException e) {
+      throw Faults.of(Code.BAD_DIRECTORY, "the license that was entered last can't be read", e);
+    }
   }
 
   /** Replaces the files that have another entry. */

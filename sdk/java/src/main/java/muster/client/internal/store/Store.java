@@ -41,6 +41,8 @@ public final class Store implements Closeable {
   /** Null: decode it again. */
   private DeviceState state;
   private boolean closed;
+  /** The files were read once. Until then, a blank state would say that the device has no license. */
+  private boolean looked;
   /** The relocation after a deletion, until {@link #takeDeletion} returns it. */
   private Relocation deletion;
   /** The witness was seen. It still counts after somebody has deleted it. */
@@ -76,8 +78,11 @@ public final class Store implements Closeable {
         state = null;
         changedAt = System.nanoTime();
       }
+      looked = true;
     } catch (IOException e) {
-      // The last known state serves; the next change reports the disk.
+      if (!looked) { // else the last known state serves, and the next change reports the disk
+        throw Faults.of(Code.DISK_FAILED, "the files in " + folder + " can't be read", e);
+      }
     }
   }
 
@@ -103,6 +108,20 @@ public final class Store implements Closeable {
       return lockAndChange(waitMillis, change);
     } finally {
       waiting.remove(Thread.currentThread());
+    }
+  }
+
+  /** Like {@link #update}, but it waits on while others make changes: only a lock that stands still makes it fail. */
+  public <T> T updateInTurn(long standstillMillis, Function<DeviceState, T> change) {
+    for (long wait = standstillMillis; ; ) {
+      try {
+        return update(wait, change);
+      } catch (MusterException e) {
+        wait = standstillMillis - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - changedAt);
+        if (e.code() != Code.TOO_MANY_PROCESSES || wait <= 0) {
+          throw e;
+        }
+      }
     }
   }
 
