@@ -87,7 +87,8 @@ const factsNeeded = machine.Least
 // bound by mode (0: hardware). here is what was read of this machine.
 func (d *Dir) LoadIdentity(mode license.Binding, here machine.Facts) (*Identity, error) {
 	f, err := d.readIdentity()
-	made := errors.Is(err, fs.ErrNotExist) && d.Fresh
+	// A checkpoint shows that a server has run here, also while the disk of its journal is not mounted.
+	made := errors.Is(err, fs.ErrNotExist) && d.Fresh && !exists(d.file(manifestName))
 	if made {
 		f, err = newIdentity(mode), nil
 	}
