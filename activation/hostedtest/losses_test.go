@@ -93,6 +93,8 @@ func TestRestoredActivationServer(t *testing.T) {
 	b.must(os.RemoveAll(b.Data()))
 	_, err = store.Restore(t.Context(), backup, b.Data(), store.Restoring{Check: api.CheckFiles, Change: api.Restored})
 	b.must(err)
+	_, err = store.GiveUpSecrets(t.Context(), b.Data())
+	b.must(err)
 	b.must(b.StartPortal())
 	if h := b.check("host1"); h.Up || !strings.Contains(h.Error, "add the host again") {
 		t.Fatalf("without its token, the host is %+v", h)

@@ -26,6 +26,10 @@ func (b *bed) backup() (restore func()) {
 		b.must(b.StopPortal())
 		_, err := store.Restore(b.t.Context(), file, b.Data(), store.Restoring{Replace: true, Check: api.CheckFiles, Change: api.Restored})
 		b.must(err)
+		if store.CheckKey(b.t.Context(), b.Data()) != nil { // the test has removed the key
+			_, err = store.GiveUpSecrets(b.t.Context(), b.Data())
+			b.must(err)
+		}
 		b.must(b.StartPortal())
 	}
 }

@@ -18,25 +18,36 @@ import (
 //go:embed migrations
 var migrationFiles embed.FS
 
-// migrate applies the migrations that the database of a directory lacks, all of them or none. The return value says from
-// which format it came, 0 for a new database; it is nil if nothing was to be done.
-func migrate(db *sql.DB, dir string, vault Vault, log *slog.Logger) (*Upgrade, error) {
-	names, err := fs.Glob(migrationFiles, "migrations/*.sql") // in alphabetical order
-	if err != nil {
-		return nil, err
+// plan says from which format a database comes, 0 for a new one, and names all migrations.
+func plan(db *sql.DB) (u *Upgrade, names []string, err error) {
+	if names, err = fs.Glob(migrationFiles, "migrations/*.sql"); err != nil { // in alphabetical order
+		return nil, nil, err
 	}
-	u := &Upgrade{To: len(names)}
+	u = &Upgrade{To: len(names)}
 	if err := db.QueryRow("PRAGMA user_version").Scan(&u.From); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	if u.From > u.To {
-		return nil, fmt.Errorf("the database was written by a newer version of muster-vendor (format %d, this one knows %d); use that version, or go back as docs/install/upgrade.md says", u.From, u.To)
+		return nil, nil, fmt.Errorf("the database was written by a newer version of muster-vendor (format %d, this one knows %d); use that version, or go back as docs/install/upgrade.md says", u.From, u.To)
 	}
-	if u.From == u.To {
-		return nil, nil
+	return u, names, nil
+}
+
+// create gives an empty database its tables, and reports whether it was empty.
+func create(db *sql.DB, dir string) (created bool, err error) {
+	u, names, err := plan(db)
+	if err != nil || u.From > 0 {
+		return false, err
 	}
-	if u.From == 0 {
-		return u, u.apply(db, dir, vault, names, slog.New(slog.DiscardHandler))
+	return true, u.apply(db, dir, Vault{}, names, slog.New(slog.DiscardHandler))
+}
+
+// migrate applies the migrations that the database of a directory lacks, all of them or none. It returns nil if the
+// database lacks none.
+func migrate(db *sql.DB, dir string, vault Vault, log *slog.Logger) (*Upgrade, error) {
+	u, names, err := plan(db)
+	if err != nil || u.From == u.To {
+		return nil, err
 	}
 	log.Info("the upgrade backs up the database first", "from", u.From, "to", u.To)
 	u.Backup, u.Err = keepFormer(dir, u.From)

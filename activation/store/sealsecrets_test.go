@@ -2,9 +2,11 @@ package store
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"muster/internal/testing/traces"
@@ -16,8 +18,8 @@ func TestUpgradeSealsSecrets(t *testing.T) {
 		dir := inFormat(t, format,
 			`INSERT INTO settings (name, doc) VALUES ('mail', '{"host": "mail", "user": "u", "password": "zenobia"}')`,
 			`INSERT INTO webhooks (doc) VALUES ('{"name": "shop", "url": "https://shop/quentin", "secret": "xerxes"}')`)
-		if names, err := Unreadable(t.Context(), filepath.Join(dir, File), dir); err != nil || names != nil {
-			t.Errorf("format %d needs the key for %q: %v", format, names, err)
+		if err := CheckKey(t.Context(), dir); err != nil {
+			t.Errorf("format %d needs the key: %v", format, err)
 		}
 		s := open(t, dir)
 		var opened []string
@@ -43,8 +45,8 @@ func TestUpgradeSealsSecrets(t *testing.T) {
 		if err := errors.Join(s.Close(), os.Remove(filepath.Join(dir, vaultFile))); err != nil {
 			t.Fatal(err)
 		}
-		if names, err := Unreadable(t.Context(), filepath.Join(dir, File), dir); !slices.Equal(names, []string{"the mail server's password", "the webhooks"}) {
-			t.Errorf("format %d, without the key: %q: %v", format, names, err)
+		if err := CheckKey(t.Context(), dir); !strings.Contains(fmt.Sprint(err), "password and the webhooks") {
+			t.Errorf("format %d, without the key: %v", format, err)
 		}
 	}
 }

@@ -81,21 +81,23 @@ func lockDir(dir string) (files.DirLock, error) {
 }
 
 func (s *Store) open(dir string, log *slog.Logger) (fresh bool, err error) {
-	if s.Vault, err = openVault(filepath.Join(dir, vaultFile)); err != nil {
-		return false, err
-	}
-	if _, err = s.small.PutBack(); err != nil { // copies the key
+	if err := checkNotLost(dir); err != nil {
 		return false, err
 	}
 	if s.writing, err = newPool(s.path, "rwc", 1); err != nil {
 		return false, err
 	}
-	changed, err := migrate(s.writing.db, dir, s.Vault, log)
-	if err != nil {
+	if fresh, err = create(s.writing.db, dir); err != nil {
 		return false, fmt.Errorf("%s: %w", s.path, err)
 	}
-	if fresh = changed != nil && changed.From == 0; !fresh {
-		s.Upgraded = changed
+	if s.Vault, err = openVault(dir); err != nil {
+		return false, err
+	}
+	if _, err = s.small.PutBack(); err != nil { // copies the key
+		return false, err
+	}
+	if s.Upgraded, err = migrate(s.writing.db, dir, s.Vault, log); err != nil {
+		return false, fmt.Errorf("%s: %w", s.path, err)
 	}
 	s.places.look(s.path)
 	s.reading, err = newPool(s.path, "ro", readersMax)

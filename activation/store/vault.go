@@ -1,17 +1,13 @@
 package store
 
 import (
-	"context"
 	"crypto/aes"
 	"crypto/cipher"
 	"crypto/rand"
 	"encoding/base64"
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
 	"path/filepath"
-	"slices"
 
 	"muster/internal/files"
 )
@@ -27,15 +23,21 @@ type Vault struct{ aead cipher.AEAD }
 // from a backup since.
 var ErrSealed = errors.New("it was sealed before the data was restored from a backup, and can't be shown again")
 
-// openVault reads the key, or makes one.
-func openVault(path string) (Vault, error) {
+// readVault reads the key of a directory. The error for a missing one is [fs.ErrNotExist].
+func readVault(dir string) (Vault, error) {
+	path := filepath.Join(dir, vaultFile)
 	key, err := files.OS{}.Read(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		key = make([]byte, 32)
-		rand.Read(key)
-		err = files.Replace(files.OS{}, path, key)
-	}
 	if err != nil {
+		return Vault{}, err
+	}
+	return newVault(path, key)
+}
+
+// makeVault gives a directory a new key.
+func makeVault(dir string) (Vault, error) {
+	path, key := filepath.Join(dir, vaultFile), make([]byte, 32)
+	rand.Read(key)
+	if err := files.Replace(files.OS{}, path, key); err != nil {
 		return Vault{}, err
 	}
 	return newVault(path, key)
@@ -44,7 +46,8 @@ func openVault(path string) (Vault, error) {
 func newVault(path string, key []byte) (Vault, error) {
 	block, err := aes.NewCipher(key)
 	if err != nil || len(key) != 32 {
-		return Vault{}, fmt.Errorf("%s has %d bytes instead of 32: it is damaged; put a copy back, or remove it: then earlier codes can't be shown, and hosts, mail server and webhooks must be set again", path, len(key))
+		return Vault{}, fmt.Errorf("%s has %d bytes instead of 32: it is damaged; put a copy back. "+
+			"If there is none, remove the file, and %s", path, len(key), giveUpAdvice(filepath.Dir(path)))
 	}
 	aead, err := cipher.NewGCMWithRandomNonce(block)
 	return Vault{aead}, err
@@ -62,52 +65,11 @@ func (v Vault) Open(sealed []byte) ([]byte, error) {
 	return secret, nil
 }
 
-// sealedThings find the sealed values of each kind, in the formats that have it.
-var sealedThings = []struct {
-	what, query string
-	since       int
-}{
-	{"the activation codes", "SELECT id, doc ->> '$.code' AS sealed FROM entitlements", 1},
-	{"the tokens of hosts", "SELECT id, doc ->> '$.token' AS sealed FROM hosts", 7},
-	{"the mail server's password", "SELECT id, doc ->> '$.sealed' AS sealed FROM settings WHERE name = 'mail'", sealedSecretsFormat},
-	{"the webhooks", "SELECT id, doc ->> '$.sealed' AS sealed FROM webhooks", sealedSecretsFormat},
-}
-
-// Unreadable names the sealed parts of a backup that the key in a data directory does not open.
-func Unreadable(ctx context.Context, backup, dir string) (names []string, err error) {
-	path := filepath.Join(dir, vaultFile)
-	key, _ := os.ReadFile(path) // a missing key opens nothing
-	vault, noKey := newVault(path, key)
-	p, err := newPool(backup, "ro", 1)
-	if err != nil {
-		return nil, err
-	}
-	err = p.run(ctx, "BEGIN", func(tx *Tx) error {
-		format, _, err := Value[int](tx, "PRAGMA user_version")
-		if err != nil {
-			return err
-		}
-		for _, thing := range sealedThings {
-			if format < thing.since {
-				continue
-			}
-			// Each restore without the key begins a new one, so the oldest and the newest value may differ.
-			texts, err := Values[string](tx, "WITH t AS (SELECT * FROM ("+thing.query+") WHERE sealed != '') "+
-				"SELECT sealed FROM t WHERE id IN ((SELECT min(id) FROM t), (SELECT max(id) FROM t))")
-			if err != nil {
-				return err
-			}
-			if slices.ContainsFunc(texts, func(text string) bool { return noKey != nil || !vault.opens(text) }) {
-				names = append(names, thing.what)
-			}
-		}
-		return nil
-	})
-	return names, errors.Join(err, p.close())
-}
-
-// opens takes a sealed value as JSON has it.
+// opens takes a sealed value as JSON has it. The zero Vault opens nothing.
 func (v Vault) opens(text string) bool {
+	if v.aead == nil {
+		return false
+	}
 	sealed, err := base64.StdEncoding.DecodeString(text)
 	if err == nil {
 		_, err = v.Open(sealed)

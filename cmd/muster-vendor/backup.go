@@ -94,7 +94,7 @@ func (p *program) restore() *cobra.Command {
 		Short: "Restore an activation server from a backup, after checking it",
 		Long: `restore checks a backup: its pages, the chains of its logs, and the signature of every license file. If nothing is wrong, it becomes the database of the data directory.
 
-The file secrets.key opens the activation codes, the tokens of hosts, the mail server's password and the webhooks. --replace leaves it in place; copy it into a new directory. Without it, codes keep working but can't be shown, and you set the others again.`,
+The file secrets.key opens the activation codes, the tokens of hosts, the mail server's password and the webhooks. --replace leaves it in place; copy it into a new directory. The server does not start without it. If it is lost, see "muster-vendor give-up-secrets".`,
 		Args: cobra.ExactArgs(1),
 	}
 	c.RunE = p.operation(func(args []string) error {
@@ -122,7 +122,6 @@ const copyIsLive = "a started copy uses the real hosts, mail server and webhooks
 func restoreBackup(c *cobra.Command, file, data string, how store.Restoring) error {
 	progress := terminal.StartProgress(c.ErrOrStderr(), "checking the backup")
 	how.Step = progress.Step
-	unreadable, _ := store.Unreadable(context.Background(), file, data) // Restore explains a damaged backup
 	before, err := store.Restore(context.Background(), file, data, how)
 	progress.Stop()
 	if errors.Is(err, inplace.ErrUnfinished) {
@@ -134,10 +133,8 @@ func restoreBackup(c *cobra.Command, file, data string, how store.Restoring) err
 	if before != "" && !cli.WantsJSON(c) {
 		fmt.Fprintf(c.OutOrStdout(), "the old database is in %s now\n", before)
 	}
-	if len(unreadable) > 0 {
-		cli.Warn(c, fmt.Sprintf("%s lacks the secrets.key that opens %s. Copy that file there before the start. "+
-			"Without it, codes keep working but can't be shown, and you must set hosts, mail server and webhooks again",
-			data, words.Joined(unreadable, "and")))
+	if err := store.CheckKey(c.Context(), data); err != nil {
+		cli.Warn(c, "the server will not start yet: "+err.Error())
 	}
 	fmt.Fprintln(terminal.Wrapping(c.ErrOrStderr()), "note:", copyIsLive)
 	start, err := command.Server.Service().Adopt(data)
@@ -145,4 +142,34 @@ func restoreBackup(c *cobra.Command, file, data string, how store.Restoring) err
 		return err
 	}
 	return cli.Print(c, cli.Fields{"data": data, "replaced": before}, "%s: restored from %s\nNext: %s", data, file, start)
+}
+
+const givingUpCosts = "Activation codes keep working, but can't be shown or emailed. " +
+	"You have to add each host again, and set the mail server and the webhooks again."
+
+func (p *program) giveUpSecrets() *cobra.Command {
+	var data string
+	c := &cobra.Command{
+		Use:   "give-up-secrets",
+		Short: "Let the activation server start although its secrets.key is lost",
+		Long: "give-up-secrets lets a stopped server start without the secrets.key that sealed its secrets. " +
+			givingUpCosts + " If you have a copy of that file, put it back instead.",
+		Args: cobra.NoArgs,
+	}
+	c.RunE = p.operation(func([]string) error {
+		dir := command.Server.Dir(remote.Flags{Data: data, DataGiven: c.Flags().Changed("data")})
+		if err := cli.Confirm(c, givingUpCosts+" Give up the secrets in "+dir+"?"); err != nil {
+			return err
+		}
+		lost, err := store.GiveUpSecrets(c.Context(), dir)
+		if err != nil {
+			return owner.Explain(dir, err)
+		}
+		return cli.Print(c, cli.Fields{"data": dir, "lost": lost},
+			"%s: the server can start now, without %s. %s Keep a copy of its present secrets.key.",
+			dir, words.Joined(lost, "and"), givingUpCosts)
+	})
+	c.Flags().StringVar(&data, "data", command.DataDefault, "data directory of the server (MUSTER_VENDOR_DATA)")
+	c.Flags().Bool("json", false, "print the result as JSON")
+	return cli.Asks(c, "first")
 }

@@ -113,6 +113,7 @@ From nothing to a license that a customer can import:
 	root.Version = build.Version()
 	root.SetVersionTemplate(build.Text("muster-vendor"))
 	root.AddCommand(p.keygen(), p.draft(), p.activate(), p.deviceLicense(), p.revise(), p.trial(), p.inspect(), p.verify(), p.statement(), p.serve(), p.backup(), p.restore())
+	root.AddCommand(p.giveUpSecrets())
 	command.Add(root, func() { p.started = true })
 	examples.AddTo(root)
 	cli.Finish(root, helpGroups)
@@ -123,7 +124,7 @@ From nothing to a license that a customer can import:
 var helpGroups = []cli.Group{
 	{Title: "First steps", Commands: []string{"keygen", "trial", "draft", "activate", "help"}},
 	{Title: "License files, without a server", Commands: []string{"revise", "inspect", "verify", "device-license", "statement"}},
-	{Title: "Activation server", Commands: []string{"serve", "status", "signer", "backup", "backups", "restore"}},
+	{Title: "Activation server", Commands: []string{"serve", "status", "signer", "backup", "backups", "restore", "give-up-secrets"}},
 	{Title: "Sales on the activation server", Commands: []string{"product", "template", "customer", "license", "renew", "undelivered", "host", "logo", "links"}},
 	{Title: "Messages of the activation server", Commands: []string{"mail", "webhook", "messages", "test-messages"}},
 	{Title: "Access to the activation server", Commands: []string{"account", "login-link", "token", "audit"}},

@@ -64,6 +64,7 @@ func TestBackupAndRestore(t *testing.T) {
 		t.Errorf("a damaged backup: %s", said)
 	}
 	muster(t, 0, "restore", backup, "--data", restored)
+	muster(t, 0, "give-up-secrets", "--data", restored, "--yes")
 	p = startProcess(t, restored)
 	var open api.LicenseList
 	if err := p.send(strings.TrimSuffix(p.customers, "/"), code, "GET", "licenses", "", "", &open); err != nil || open.Licenses[0].License != "100001" {
@@ -177,6 +178,7 @@ func TestRestoreNeedsTheKeyForSecrets(t *testing.T) {
 	if said := muster(t, 0, "restore", backup, "--data", restored); !strings.Contains(said, "opens the mail server's password and the webhooks") {
 		t.Errorf("the restore says: %s", said)
 	}
+	muster(t, 0, "give-up-secrets", "--data", restored, "--yes")
 	p = startProcess(t, restored)
 	if said := muster(t, 0, "status", "--data", restored); !strings.Contains(said, "emails wait") || !strings.Contains(said, "webhook shop gets no events") {
 		t.Errorf("the status without the key: %s", said)

@@ -65,9 +65,16 @@ func wayBack(t *testing.T, p programs, backup string, format uint32) port {
 		t.Errorf("the backup for the release has format %d, want %d", got, format)
 	}
 	dir := t.TempDir()
-	p.must(t, dir, "muster-vendor", "restore", backup, "--data", "vendor")
+	restoreWithoutKey(t, p, dir, backup)
 	api, _ := startActivation(t, p, dir)
 	return api
+}
+
+// restoreWithoutKey restores into dir/vendor. The recordings have no secrets.key.
+func restoreWithoutKey(t *testing.T, p programs, dir, backup string) {
+	t.Helper()
+	p.must(t, dir, "muster-vendor", "restore", backup, "--data", "vendor", "--yes")
+	p.must(t, dir, "muster-vendor", "give-up-secrets", "--data", "vendor", "--yes")
 }
 
 // recordActivation sells a license, activates it and keeps a backup of the vendor's data.
@@ -97,7 +104,7 @@ func TestActivationServers(t *testing.T) {
 		}
 		t.Run(filepath.Base(release), func(t *testing.T) {
 			p, dir := atRecording(t, release), t.TempDir()
-			p.must(t, dir, "muster-vendor", "restore", backup, "--data", "vendor")
+			restoreWithoutKey(t, p, dir, backup)
 			calls := readJSON[[]call](t, filepath.Join(release, "vendor-calls.json"))
 			api, _ := startActivation(t, p, dir)
 			accepted := acceptedOf(t, release)
