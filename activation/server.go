@@ -136,11 +136,8 @@ func (s *Server) noteUpgrade() {
 		log.Warn("sales are bound to machines again, as in version 0.3.0-pre2, unless they say Machine: any; " +
 			"check the licenses that version 0.3.0 sold, which may lack Machine: bound")
 	}
-	if u.Err != nil {
-		log.Error("no backup was made before the change of the format: the only way back to the older muster-vendor is a backup of your own", "error", u.Err)
-		return
-	}
-	log.Info("the way back to the older muster-vendor is \"muster-vendor restore\" with this backup; remove it when you don't need it any more", "backup", u.Backup)
+	log.Info("the way back to the older muster-vendor is \"muster-vendor restore\" with this backup; "+
+		"it expires like the scheduled backups", "backup", u.Backup)
 }
 
 func (s *Server) now() int64 { return s.config.Now().UnixNano() }

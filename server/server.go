@@ -154,7 +154,8 @@ func (s *Server) Recover() error {
 		return err
 	}
 	s.Store = store
-	if err := s.Dir.Upgrade(store, s.config.UpgradeBackup, s.Now(), s.Log); err != nil {
+	upgrading := storage.Upgrading{Backup: s.config.UpgradeBackup, Floor: s.config.DiskFloor, Now: s.Now(), Log: s.Log}
+	if err := s.Dir.Upgrade(store, upgrading); err != nil {
 		return errors.Join(err, store.Close())
 	}
 	if err := s.Dir.JournalBegun(); err != nil {

@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"time"
 
+	"muster/internal/diskspace"
 	"muster/internal/files"
 	"muster/internal/owner"
 	"muster/internal/private"
@@ -203,17 +204,17 @@ func FloorFor(path string) uint64 {
 	if err != nil {
 		return floorMost
 	}
-	for { // up to a directory that is there
-		if _, err := os.Stat(path); err == nil || filepath.Dir(path) == path {
-			break
-		}
-		path = filepath.Dir(path)
-	}
-	total, err := volumeBytes(path)
+	space, err := diskspace.Of(diskspace.Nearest(path))
 	if err != nil {
 		return floorMost
 	}
-	return min(floorMost, max(floorLeast, total/8))
+	return min(floorMost, max(floorLeast, space.Total/8))
+}
+
+// Free is how many bytes are left for the data directory on its file system.
+func (d *Dir) Free() (uint64, error) {
+	space, err := diskspace.Of(d.Path)
+	return space.Free, err
 }
 
 // ownedDisk is a directory below a data directory. Nothing is written to it after another process may have

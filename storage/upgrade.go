@@ -4,55 +4,59 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"log/slog"
 	"os"
-	"path/filepath"
 	"time"
+
+	"muster/internal/diskspace"
 )
 
-// Upgrade gives a directory that an older muster wrote the newest format. That one can't
-// open it any more, so with keep a backup in the old format is written into the directory
-// before: the old program restores it. Call it with an open store that nothing writes to.
-func (d *Dir) Upgrade(s *Store, keep bool, now time.Time, log *slog.Logger) error {
+// Upgrading says how a directory gets the newest format.
+type Upgrading struct {
+	Backup bool   // write a backup in the old format into the directory first: the old program restores it
+	Floor  uint64 // bytes that this backup leaves free
+	Now    time.Time
+	Log    *slog.Logger
+}
+
+// Upgrade gives a directory that an older muster wrote the newest format, which that one can't open. If the backup
+// fails, the format stays [OPS-9]. Call it with an open store that nothing writes to.
+func (d *Dir) Upgrade(s *Store, how Upgrading) error {
 	if d.format == formatSingle || d.format == formatReplicated {
 		return nil
 	}
-	name := d.file(fmt.Sprintf("format-%d.backup", d.format))
-	log.Warn("this muster changes the format of the data directory: older ones can't open it any more",
-		"data", d.Path, "format", d.format)
-	if keep {
-		if err := d.backupInto(name, s, now, log); err != nil {
-			log.Error("no backup was made before the change of the format: the only way back to the older muster is a backup of your own",
-				"error", err)
-		} else {
-			log.Info("the way back to the older muster is \"muster restore\" with this backup; remove it when you don't need it any more", "backup", name)
+	if how.Backup {
+		name := d.file(fmt.Sprintf("format-%d.backup", d.format))
+		if err := d.backupInto(name, s, how); err != nil {
+			return fmt.Errorf("data directory %s keeps its format, since the upgrade's backup failed: %w; free space on "+
+				"that disk, or take a backup with the older muster and set upgrade-backup to false", d.Path, err)
 		}
+		how.Log.Info("the way back to the older muster is \"muster restore\" with this backup; "+
+			"it expires like the scheduled backups", "backup", name)
 	}
+	how.Log.Warn("this muster changes the format of the data directory: older ones can't open it any more",
+		"data", d.Path, "format", d.format)
 	return d.setFormat()
 }
 
-// backupInto writes a backup to a file in the directory, if there is room for it.
-func (d *Dir) backupInto(name string, s *Store, now time.Time, log *slog.Logger) error {
-	state, stateErr := treeBytes(d.file("state"))
-	journal, journalErr := treeBytes(d.file("journal"))
-	if err := errors.Join(stateErr, journalErr); err != nil {
-		return err
-	}
-	size := 2 * (state + journal) // the server needs room too
-	if free, err := d.Free(); err != nil || free < size {
-		return errors.Join(err, fmt.Errorf("%s needs up to %d MB, and the disk has %d MB left", name, size/1e6, free/1e6))
-	}
+// backupInto writes a backup to a file in the directory.
+func (d *Dir) backupInto(name string, s *Store, how Upgrading) error {
 	f, err := os.OpenFile(name+".new", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
 		return err
 	}
-	log.Info("the upgrade backs up the data directory first", "megabytes", (state+journal)/1e6)
-	err = d.Backup(&logged{to: f, log: log, last: time.Now()}, s, now, func(read func()) error { read(); return nil })
+	size := diskspace.Used(d.file("state")) + diskspace.Used(d.file("journal"))
+	how.Log.Info("the upgrade backs up the data directory first", "megabytes", size/1e6)
+	w := &upgradeWriter{Upgrading: how, to: f, dir: d, size: size, last: time.Now()}
+	err = d.Backup(w, s, how.Now, func(read func()) error { read(); return nil })
 	if err == nil {
 		err = f.Sync()
 	}
-	if err = errors.Join(err, f.Close()); err != nil {
+	err = errors.Join(err, f.Close())
+	if err == nil {
+		err = os.Chtimes(name+".new", time.Time{}, how.Now) // it expires by this clock, and not by a file server's
+	}
+	if err != nil {
 		return errors.Join(err, os.Remove(name+".new"))
 	}
 	return os.Rename(name+".new", name) // setFormat syncs the directory
@@ -61,34 +65,29 @@ func (d *Dir) backupInto(name string, s *Store, now time.Time, log *slog.Logger)
 // logEvery is the time between two lines about a long backup.
 const logEvery = 5 * time.Second
 
-// logged logs how much of the upgrade's backup is written.
-type logged struct {
-	to    io.Writer
-	log   *slog.Logger
-	last  time.Time
-	bytes int64
+// upgradeWriter stops the upgrade's backup at the floor, and logs how much is written.
+type upgradeWriter struct {
+	Upgrading
+	to      io.Writer
+	dir     *Dir
+	size    uint64 // of the data, before compression
+	written uint64
+	last    time.Time
 }
 
-func (l *logged) Write(b []byte) (int, error) {
-	l.bytes += int64(len(b))
-	if time.Since(l.last) >= logEvery {
-		l.last = time.Now()
-		l.log.Info("the upgrade is still backing up", "writtenMegabytes", l.bytes/1e6)
+func (w *upgradeWriter) Write(b []byte) (int, error) {
+	free, err := w.dir.Free()
+	if err != nil {
+		return 0, err
 	}
-	return l.to.Write(b)
-}
-
-// treeBytes is how much the files below a directory take.
-func treeBytes(path string) (n uint64, err error) {
-	err = filepath.WalkDir(path, func(_ string, e fs.DirEntry, err error) error {
-		if err != nil || e.IsDir() {
-			return err
-		}
-		info, err := e.Info()
-		if err == nil {
-			n += uint64(info.Size())
-		}
-		return err
-	})
-	return n, err
+	if free < w.Floor+uint64(len(b)) {
+		return 0, fmt.Errorf("the disk has %d MB left, and the backup and the server need up to %d MB",
+			(free+w.written)/1e6, (w.size+w.Floor)/1e6+1)
+	}
+	w.written += uint64(len(b))
+	if time.Since(w.last) >= logEvery {
+		w.last = time.Now()
+		w.Log.Info("the upgrade is still backing up", "writtenMegabytes", w.written/1e6)
+	}
+	return w.to.Write(b)
 }

@@ -37,7 +37,8 @@ func TestUpgrade(t *testing.T) {
 			identity := must(d.LoadIdentity(license.BindKey, machine.Facts{}))
 			opt.Core.Server, opt.Core.TokenKey = identity.Public, identity.TokenKey
 			s := must(d.Open(opt))
-			if err := errors.Join(d.Upgrade(s, keep, time.Now(), quiet()), s.Close(), d.Close()); err != nil {
+			how := Upgrading{Backup: keep, Now: time.Now(), Log: quiet()}
+			if err := errors.Join(d.Upgrade(s, how), s.Close(), d.Close()); err != nil {
 				t.Fatal(err)
 			}
 			if format := string(must(os.ReadFile(filepath.Join(path, "FORMAT")))); format != string(formatLine(formatSingle)) {
@@ -60,6 +61,26 @@ func TestUpgrade(t *testing.T) {
 			mustEqual(t, "in the backup", numbers(must(Verify(back, opt)).Core), want)
 		}
 		mustEqual(t, "after the upgrade", numbers(must(Verify(path, opt)).Core), want)
+	}
+}
+
+func TestNoUpgradeWithoutRoomForItsBackup(t *testing.T) { // [OPS-9]
+	proof.Slow(t)
+	path, opt := fixture(t)
+	d := must(OpenDir(path))
+	identity := must(d.LoadIdentity(license.BindKey, machine.Facts{}))
+	opt.Core.Server, opt.Core.TokenKey = identity.Public, identity.TokenKey
+	s := must(d.Open(opt))
+	defer func() { _ = errors.Join(s.Close(), d.Close()) }()
+	how := Upgrading{Backup: true, Floor: 1 << 60, Now: time.Now(), Log: quiet()}
+	err := d.Upgrade(s, how)
+	format, left := must(os.ReadFile(d.file("FORMAT"))), must(filepath.Glob(d.file("format-*")))
+	if err == nil || string(format) != string(formatLine(1)) || left != nil {
+		t.Fatalf("the upgrade ends with %v, and leaves %q and %q", err, format, left)
+	}
+	how.Backup = false
+	if err := d.Upgrade(s, how); err != nil {
+		t.Errorf("without a backup: %v", err)
 	}
 }
 

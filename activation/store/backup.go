@@ -13,6 +13,7 @@ import (
 	"slices"
 
 	"muster/internal/chain"
+	"muster/internal/diskspace"
 	"muster/internal/files"
 	"muster/internal/inplace"
 	"muster/internal/owner"
@@ -41,6 +42,12 @@ func Backup(ctx context.Context, dir, to string) error {
 		return errors.Join(fmt.Errorf("backup to %s: %w", to, err), os.Remove(to))
 	}
 	return nil
+}
+
+// Size is an upper bound for a backup of a directory's database, in bytes.
+func Size(dir string) uint64 {
+	path := filepath.Join(dir, File)
+	return diskspace.Used(path) + diskspace.Used(path+"-wal")
 }
 
 // vacuumInto writes one state of a database to a new file, durably. db is a database or one connection to it.

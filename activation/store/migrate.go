@@ -10,7 +10,9 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"time"
 
+	"muster/internal/diskspace"
 	"muster/internal/files"
 	"muster/internal/owner"
 )
@@ -50,7 +52,10 @@ func migrate(db *sql.DB, dir string, vault Vault, log *slog.Logger) (*Upgrade, e
 		return nil, err
 	}
 	log.Info("the upgrade backs up the database first", "from", u.From, "to", u.To)
-	u.Backup, u.Err = keepFormer(dir, u.From)
+	if u.Backup, err = keepFormer(db, dir, u.From); err != nil { // [OPS-9]
+		return nil, fmt.Errorf("the database keeps its format, since the upgrade's backup failed: %w; keep %d MB free "+
+			"on that disk, remove any other cause, and start again", err, upgradeRoom(dir)/1e6+1)
+	}
 	return u, u.apply(db, dir, vault, names[u.From:], log)
 }
 
@@ -91,7 +96,6 @@ type Upgrade struct {
 	From, To int
 	// Backup is a file in the directory with the database as it was. The older program restores it.
 	Backup string
-	Err    error // why there is no backup
 	// Rebound says that sales are bound to machines again, which version 0.3.0 had stopped.
 	Rebound bool
 }
@@ -101,8 +105,12 @@ func formerPath(dir string, format int) string {
 	return filepath.Join(dir, fmt.Sprintf("format-%d.backup", format))
 }
 
-// keepFormer backs up a database in its format. The caller has the lock of the directory.
-func keepFormer(dir string, format int) (backup string, err error) {
+// upgradeRoom is for the backup, and for a migration that writes every page to the log, in bytes.
+func upgradeRoom(dir string) uint64 { return 2 * Size(dir) }
+
+// keepFormer copies a database in its format. It does not check the copy: a fault that the older program lived with, such
+// as an altered audit log, must not block every upgrade. The caller has the lock of the directory.
+func keepFormer(db *sql.DB, dir string, format int) (backup string, err error) {
 	backup = formerPath(dir, format)
 	fresh := backup + files.BesideSuffix
 	for _, beside := range []string{"", "-journal", "-wal", "-shm"} { // a start may have been cut off
@@ -110,10 +118,14 @@ func keepFormer(dir string, format int) (backup string, err error) {
 			return "", err
 		}
 	}
-	if err := Backup(context.Background(), dir, fresh); err != nil {
+	if space, err := diskspace.Of(dir); err == nil && space.Free < upgradeRoom(dir) {
+		return "", fmt.Errorf("the disk has %d MB left", space.Free/1e6)
+	}
+	if err := vacuumInto(context.Background(), db, fresh); err != nil {
 		return "", err
 	}
-	if err := errors.Join(owner.Hand(fresh, dir), (files.OS{}).Rename(fresh, backup)); err != nil {
+	dated := os.Chtimes(fresh, time.Time{}, time.Now()) // it expires by this clock, and not by a file server's
+	if err := errors.Join(dated, owner.Hand(fresh, dir), (files.OS{}).Rename(fresh, backup)); err != nil {
 		return "", errors.Join(err, os.RemoveAll(fresh))
 	}
 	return backup, (files.OS{}).SyncDir(dir)

@@ -60,7 +60,7 @@ func TestUpgrade(t *testing.T) {
 	}
 	s := open(t, dir)
 	u := s.Upgraded
-	if u == nil || u.From != 2 || u.To <= 2 || u.Err != nil {
+	if u == nil || u.From != 2 || u.To <= 2 {
 		t.Fatalf("%+v", u)
 	}
 	if format, known := formatOf(t, u.Backup); format != 2 || known != 1 {
@@ -80,18 +80,21 @@ func TestUpgrade(t *testing.T) {
 	}
 }
 
-// A server starts also where there can be no backup, as on a full disk.
-func TestUpgradeWithoutBackup(t *testing.T) {
+func TestNoUpgradeWithoutBackup(t *testing.T) { // [OPS-9]
 	dir := older(t)
-	if err := os.MkdirAll(filepath.Join(dir, "format-2.backup", "in the way"), 0o700); err != nil {
+	obstacle := filepath.Join(dir, "format-2.backup")
+	if err := os.MkdirAll(filepath.Join(obstacle, "in the way"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	s := open(t, dir)
-	if u := s.Upgraded; u == nil || u.Err == nil {
-		t.Errorf("%+v", u)
-	}
-	if format, known := formatOf(t, filepath.Join(dir, File)); format <= 2 || known != 1 {
+	wantRefusal(t, dir, "the database keeps its format")
+	if format, known := formatOf(t, filepath.Join(dir, File)); format != 2 || known != 1 {
 		t.Errorf("the database has format %d and %d customers", format, known)
+	}
+	if err := os.RemoveAll(obstacle); err != nil {
+		t.Fatal(err)
+	}
+	if open(t, dir).Upgraded == nil {
+		t.Error("the next start has not upgraded")
 	}
 }
 

@@ -1,6 +1,6 @@
 //go:build unix && !linux
 
-package storage
+package diskspace
 
 import "golang.org/x/sys/unix"
 

@@ -1,4 +1,4 @@
-package storage
+package diskspace
 
 import "golang.org/x/sys/unix"
 
