@@ -86,32 +86,19 @@ stop
 echo "== deb: remove and purge"
 says "stay in /var/lib/muster" apt remove muster
 test -s "$COPY/root/var/lib/muster/identity.json"
-says "removing /var/lib/muster" apt purge muster
-test ! -e "$COPY/root/var/lib/muster"
+apt purge muster
 test ! -e "$COPY/root/etc/muster"
 
-echo "== deb: purge, with the data in other places"
-state=$COPY/root/var/lib/muster disk=$COPY/root/srv/disk
-# purge_with DATA TEXT: with this setting, a purge prints the text.
-purge_with() {
-  in_copy dpkg --install /packages/new.deb >/dev/null
-  echo "data: $1" >"$COPY/root/etc/muster/muster.yaml"
-  says "$2" in_copy dpkg --purge muster
-}
-install -D /dev/null "$disk/identity.json"
-purge_with '"/srv/disk" # the large one' "stay in /srv/disk, also after a purge"
-ln -s /srv/disk "$state"
-purge_with /var/lib/muster "only the link /var/lib/muster; the files in /srv/disk stay"
-test ! -L "$state"
-mount --mkdir -t tmpfs tmpfs "$state"
-mkdir "$state/lost+found"
-install -D /dev/null "$state/restored/identity.json"
-mount --mkdir --bind "$disk" "$state/backups"
-purge_with /var/lib/muster/restored "/var/lib/muster/backups stays"
-test ! -e "$state/restored"
-test -d "$state/lost+found"
-test -e "$disk/identity.json"
-umount --recursive "$state"
+echo "== deb: install after a purge"
+apt install /packages/new.deb
+serve
+test "$(uuid)" = "$before"
+says '"uses": 5' in_copy muster item list --json
+says manual in_copy muster backups now
+stop
+says "also after a purge" apt purge muster
+test -n "$(ls "$COPY/root/var/lib/muster/backups")"
+rm -r "$COPY/root/var/lib/muster"
 
 echo "== rpm: install, upgrade, remove"
 rpm() { in_copy rpm --nodeps "$@"; } # Debian knows nothing of their names

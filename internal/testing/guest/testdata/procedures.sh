@@ -156,16 +156,15 @@ serve_moved_after_reboot() {
 }
 
 purge() {
-  says 'stay in /srv/muster, also after a purge' apt_get purge muster
+  says 'or where you moved them, also after a purge' apt_get purge muster
   refused systemctl is-active muster
   sudo test -s /srv/muster/identity.json
-  test ! -e /var/lib/muster
-  test ! -e /var/lib/muster.before-restore
+  sudo test -s /var/lib/muster.before-restore/identity.json
   test ! -e /etc/muster
 }
 
 install_fresh() {
-  sudo rm -r /etc/systemd/system/muster.service.d /srv/muster
+  sudo rm -rf /etc/systemd/system/muster.service.d /srv/muster /var/lib/muster /var/lib/muster.before-restore
   apt_get install ./today.deb
   says sudo refused muster status
   import_license second.lic
