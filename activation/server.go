@@ -112,6 +112,9 @@ func (s *Server) open() (err error) {
 		Backups: folder, Hosts: s.config.names(), ProxiedFrom: s.config.ProxiedFrom, LocalToken: token, SetupCode: s.setupCode,
 		SetupDone: func() error { return os.Remove(s.path(SetupFile)) }, Now: s.now, Log: s.config.Log, Problems: &s.problems,
 	})
+	if err := s.api.StartBackups(context.Background(), fresh); err != nil {
+		return err
+	}
 	if err := s.listen(); err != nil {
 		return err
 	}
@@ -170,6 +173,9 @@ func (s *Server) backup(ctx context.Context) (*os.File, error) {
 	return os.Open(name)
 }
 
+// backupMargin is the room that a backup leaves for the database's log and for new sales, in bytes.
+const backupMargin = 64 << 20
+
 // backupFolder names its files by the first signing key, which stays after a restore.
 func (s *Server) backupFolder() (*backups.Folder, error) {
 	var keys []signer.Key
@@ -182,6 +188,7 @@ func (s *Server) backupFolder() (*backups.Folder, error) {
 	}
 	f := backups.NewFolder(s.config.BackupDir, s.config.Data, fmt.Sprintf("%.8s", keys[len(keys)-1].ID))
 	f.Program, f.Extension = "muster-vendor", ".db"
+	f.Needs = func() uint64 { return backupMargin + store.Size(s.config.Data) } // a backup and a purge copy the database
 	return f, nil
 }
 

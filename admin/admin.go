@@ -226,6 +226,11 @@ func (a *Admin) RunAlerts(ctx context.Context) { a.alerting.run(ctx) }
 // RunUpdates asks the vendors of licenses that were activated by code for newer revisions, until ctx ends.
 func (a *Admin) RunUpdates(ctx context.Context) { a.activations.run(ctx) }
 
+// StartBackups prepares the schedule of a single server. isNew says that this start has created its data directory.
+func (a *Admin) StartBackups(ctx context.Context, isNew bool) error {
+	return a.backups.keeper.Start(ctx, isNew)
+}
+
 // RunBackups makes the scheduled backups, until ctx ends.
 func (a *Admin) RunBackups(ctx context.Context) { a.backups.run(ctx) }
 

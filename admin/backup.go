@@ -16,6 +16,7 @@ import (
 	"muster/engine"
 	"muster/engine/catalog"
 	"muster/internal/backups"
+	"muster/internal/chain"
 	"muster/internal/web"
 	"muster/internal/web/rest"
 	"muster/internal/words"
@@ -82,6 +83,11 @@ func (a *backupAPI) Edit(ctx context.Context, change func(*backups.State) *backu
 		}
 		return a.kind.Put(c, backupStateID, new(backupState(s)))
 	})
+}
+
+func (a *backupAPI) Audited(ctx context.Context, what string) (bool, error) {
+	page, err := a.audit.Search(ctx, &chain.Filter{Search: what}, 0, 1)
+	return len(page.Entries) > 0, err
 }
 
 func (a *backupAPI) WriteBackup(ctx context.Context, w io.Writer) error { return a.Backup(ctx, w) }

@@ -12,6 +12,7 @@ import (
 
 	"muster/admin/alerts"
 	"muster/internal/backups"
+	"muster/internal/diskspace"
 )
 
 func TestScheduledBackups(t *testing.T) { // [OPS-5]
@@ -23,6 +24,7 @@ func TestScheduledBackups(t *testing.T) { // [OPS-5]
 		b.call(localToken, "GET", "/api/v1/backups", noBody, ok, &list)
 		return list
 	}
+	b.call(localToken, "PUT", "/api/v1/backup-schedule", jsonBody(`{"every": "off"}`), ok, nil)
 	if list := after(0); len(list.Files) != 0 || list.Every != backups.Off || !list.Next.IsZero() {
 		t.Errorf("without a schedule: %+v", list)
 	}
@@ -42,12 +44,12 @@ func TestScheduledBackups(t *testing.T) { // [OPS-5]
 		t.Errorf("the audit log has %+v", e)
 	}
 
-	b.admin.Backups.Room = func() error { return errors.New("the disk is full") }
-	if list := after(24 * time.Hour); len(list.Files) != 2 || !strings.Contains(list.Failure.Error, "the disk is full") {
+	b.admin.Backups.Measure = fullDisk
+	if list := after(24 * time.Hour); len(list.Files) != 2 || !strings.Contains(list.Failure.Error, "free space") {
 		t.Errorf("on a full disk: %+v", list)
 	}
 	b.log.Reset()
-	b.admin.Backups.Room = nil
+	b.admin.Backups.Measure = nil
 	*b.admin.backups.keeper = backups.Keeper{Config: b.admin.backups.keeper.Config} // as after a restart
 	if after(time.Minute).Failure == nil {
 		t.Error("the failure is forgotten, or the backup was tried again at once")
@@ -55,18 +57,9 @@ func TestScheduledBackups(t *testing.T) { // [OPS-5]
 	if list := after(backups.Retry); list.Failure != nil || !list.Last.Equal(b.Time) {
 		t.Errorf("an hour later: %+v", list)
 	}
-
-	b.admin.Backups.Room = func() error {
-		if files, _ := b.admin.Backups.List(); len(files) > 1 {
-			return errors.New("the disk is full")
-		}
-		return nil
-	}
-	b.call(localToken, "PUT", "/api/v1/backup-schedule", jsonBody(`{"every": "daily", "keep": 1}`), ok, nil)
-	if list := after(24 * time.Hour); list.Failure != nil || !list.Last.Equal(b.Time) {
-		t.Errorf("keeping fewer makes no room: %+v", list)
-	}
 }
+
+func fullDisk(string) (diskspace.Space, error) { return diskspace.Space{Total: 1 << 30}, nil }
 
 func (b *bed) scheduleBackups() {
 	b.call(localToken, "PUT", "/api/v1/backup-schedule", jsonBody(`{"every": "daily", "keep": 2}`), ok, nil)
@@ -132,9 +125,9 @@ func TestBackupsAreWhereTheyWere(t *testing.T) { // [OPS-5]
 			return errors.Join(os.RemoveAll(f.Path), os.WriteFile(f.Path, nil, 0o600))
 		}, "no backup was written"},
 		"a full disk": {func(f *backups.Folder) error {
-			f.Room = func() error { return errors.New("the disk is full") }
+			f.Measure = fullDisk
 			return nil
-		}, "the disk is full"},
+		}, "free space"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			b, dir := newBed(t), t.TempDir()
@@ -197,7 +190,7 @@ func TestBackupsUnderAWrongClock(t *testing.T) {
 	}
 }
 
-// interruptedRead runs a function in the middle of the next reading of the state.
+// interruptedRead runs a function in the middle of each reading of the state.
 type interruptedRead struct {
 	backups.Server
 	by func()
@@ -207,12 +200,14 @@ func (s *interruptedRead) State(ctx context.Context) (backups.State, error) {
 	if by := s.by; by != nil {
 		s.by = nil
 		by()
+		s.by = by
 	}
 	return s.Server.State(ctx)
 }
 
 func TestBackupOnRequestWhileTheScheduleIsChecked(t *testing.T) { // [OPS-5]
 	b := newBed(t)
+	b.call(localToken, "PUT", "/api/v1/backup-schedule", jsonBody(`{"every": "off"}`), ok, nil)
 	keeper := b.admin.backups.keeper
 	keeper.Server = &interruptedRead{keeper.Server, func() { b.call(localToken, "POST", "/api/v1/backups", noBody, 201, nil) }}
 	if list := b.backUpAfter(time.Minute); len(list.Files) != 1 {

@@ -11,7 +11,9 @@ import (
 	"muster/admin/audit"
 	"muster/engine"
 	"muster/engine/catalog"
+	"muster/internal/backups"
 	"muster/internal/chain"
+	"muster/internal/web"
 	"muster/internal/web/rest"
 	"muster/license"
 )
@@ -76,6 +78,9 @@ func (a *erasureAPI) erase(r *http.Request, in NewErasure) (ErasureState, error)
 	}
 	if err := a.audit.Redact(r.Context(), &erasure); err != nil {
 		return ErasureState{}, err
+	}
+	if err := backups.RemoveOfUpgrades(a.Backups.Data); err != nil {
+		return ErasureState{}, web.Conflict("the backup of an upgrade still has the names: %v; remove that file", err)
 	}
 	return a.finish(r, p)
 }

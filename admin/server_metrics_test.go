@@ -30,7 +30,7 @@ muster_alerts_evaluated_timestamp_seconds 1.7954352e+09
 muster_backup_failed 0
 # HELP muster_backup_interval_seconds The time between scheduled backups; 0: the schedule is off.
 # TYPE muster_backup_interval_seconds gauge
-muster_backup_interval_seconds 0
+muster_backup_interval_seconds 86400
 # HELP muster_backup_last_timestamp_seconds When the last complete backup was made, by schedule, manually or as a download; 0: none is known.
 # TYPE muster_backup_last_timestamp_seconds gauge
 muster_backup_last_timestamp_seconds 0

@@ -27,7 +27,7 @@ func TestServerView(t *testing.T) { // [SRV-1] [OPS-1]
 		Clock:     Clock{Time: admintest.Noon},
 		Addresses: Addresses{Addresses: []string{"tcp://10.0.0.5:4808"}, Default: true},
 		Counts:    &Counts{LicenseFiles: 1, Items: 2, Projects: 1, Devices: 1, Streams: 1},
-		Backup:    &backups.Status{Schedule: backups.Schedule{Every: "off", Keep: 7}},
+		Backup:    &backups.Status{Schedule: backups.Schedule{Every: "daily", Keep: 7}},
 		Limits:    s.Limits, // see TestAlertOfLimit
 	}
 	if diff := cmp.Diff(want, s); diff != "" {

@@ -70,7 +70,7 @@ func StartServer(ctx context.Context, o ServerOptions) (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := s.Restart(o); err != nil {
+	if err := s.start(o); err != nil {
 		return nil, err
 	}
 	if err := s.importLicense(ctx, o.Vendor); err != nil {
@@ -86,10 +86,22 @@ func StartTrusting(o ServerOptions, vendor license.PublicKey) (*Server, error) {
 	if err := s.trust(vendor); err != nil {
 		return nil, err
 	}
-	if err := s.Restart(o); err != nil {
+	if err := s.start(o); err != nil {
 		return nil, err
 	}
 	return s, nil
+}
+
+// start is the first start of a throwaway server.
+func (s *Server) start(o ServerOptions) error {
+	if err := s.Restart(o); err != nil {
+		return err
+	}
+	err := SwitchBackupsOff(context.Background(), s.Admin())
+	if err != nil {
+		s.Kill()
+	}
+	return err
 }
 
 // StartPrepared starts a server whose data directory has licenses of a vendor already. Its Key is that of a project.

@@ -11,6 +11,7 @@ import (
 	"muster/activation/sale"
 	"muster/activation/store"
 	"muster/internal/backups"
+	"muster/internal/chain"
 	"muster/internal/web"
 	"muster/internal/web/rest"
 	"muster/internal/words"
@@ -101,7 +102,19 @@ func (s backedUp) Edit(ctx context.Context, change func(*backups.State) *backups
 	})
 }
 
+func (s backedUp) Audited(ctx context.Context, what string) (found bool, err error) {
+	err = s.Store.Read(ctx, func(tx *store.Tx) error {
+		page, err := store.Audit.Search(tx, &chain.Filter{Search: what}, 0, 1)
+		found = len(page.Entries) > 0
+		return err
+	})
+	return found, err
+}
+
 func (s backedUp) WriteBackup(ctx context.Context, w io.Writer) error {
+	if err := s.Backups.CheckDataDisk(); err != nil { // the backup is made and checked there first
+		return err
+	}
 	return s.withBackup(ctx, func(backup io.Reader) error {
 		_, err := io.Copy(w, backup)
 		return err

@@ -9,6 +9,7 @@ import (
 	"muster/activation/hostsync"
 	"muster/activation/sale"
 	"muster/activation/store"
+	"muster/internal/backups"
 	"muster/internal/problems"
 	"muster/internal/web"
 	"muster/internal/web/rest"
@@ -22,7 +23,7 @@ type Erasure struct {
 	// The data has left this server and its hosts, so new backups lack the buyer.
 	Finished bool     `json:"finished"`
 	Waiting  []string `json:"waiting,omitempty"` // the reasons why it is not finished
-	// OldBackups are files that upgrades have left in the data directory. They may have the buyer until you delete them.
+	// Files that upgrades have left in the data directory. They expire like scheduled backups, or with the next erasure.
 	OldBackups []string `json:"oldBackups,omitempty"`
 }
 
@@ -50,7 +51,14 @@ func eraseCustomer(r *http.Request) (Erasure, error) {
 		if err := access.CheckStill(tx, x.who); err != nil {
 			return err
 		}
-		return x.clerk().Erase(tx, v.Organization)
+		if err := x.clerk().Erase(tx, v.Organization); err != nil {
+			return err
+		}
+		if err := backups.RemoveOfUpgrades(x.Store.Dir()); err != nil { // before the commit, so no crash leaves one
+			return web.Conflict("nothing was erased, since the backup of an upgrade would keep the buyer: %v; "+
+				"remove that file, and erase again", err)
+		}
+		return nil
 	})
 	if err != nil {
 		return v, err
@@ -86,7 +94,7 @@ func (s *Server) addProgress(tx *store.Tx, v *Erasure) error {
 	if due {
 		v.Waiting = append(v.Waiting, purgeFails.String())
 	}
-	v.Finished, v.OldBackups = len(v.Waiting) == 0, s.Store.UpgradeBackups()
+	v.Finished, v.OldBackups = len(v.Waiting) == 0, backups.OfUpgrades(s.Store.Dir())
 	return err
 }
 

@@ -1,7 +1,6 @@
 package api
 
 import (
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -10,6 +9,7 @@ import (
 	"muster/activation/signer"
 	"muster/activation/store"
 	"muster/internal/backups"
+	"muster/internal/diskspace"
 )
 
 func (b *bed) wantMetrics(lines ...string) {
@@ -65,10 +65,10 @@ func TestScheduledBackups(t *testing.T) {
 		t.Error(err)
 	}
 
-	b.Backups.Room = func() error { return os.ErrPermission }
+	b.Backups.Measure = func(string) (diskspace.Space, error) { return diskspace.Space{Total: 1 << 30}, nil }
 	nextDay()
 	b.wantMetrics("muster_backup_failed 1", `muster_problems{kind="backup"} 1`)
-	b.Backups.Room = nil
+	b.Backups.Measure = nil
 	nextDay()
 	b.wantMetrics("muster_backup_failed 0", `muster_problems{kind="backup"} 0`)
 }

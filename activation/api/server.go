@@ -100,6 +100,11 @@ func New(c Config) *Server {
 	return s
 }
 
+// StartBackups prepares the schedule. isNew says that this start has created the data directory.
+func (s *Server) StartBackups(ctx context.Context, isNew bool) error {
+	return s.backups.Start(ctx, isNew)
+}
+
 // Run delivers events and refused orders, keeps the hosts up to date, writes the scheduled backups and looks for licenses
 // that expire, until ctx ends. When it returns, nothing uses the store any more.
 func (s *Server) Run(ctx context.Context) {

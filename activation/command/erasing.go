@@ -21,7 +21,7 @@ func printErasure(w *terminal.Table, answer []byte) error {
 	for _, reason := range e.Waiting {
 		fmt.Fprintf(w, "Note: %s.\n", reason)
 	}
-	fmt.Fprintln(w, "Older backups keep the personal data until you delete them.")
+	fmt.Fprintln(w, "Older backups keep the personal data until they expire, or you delete them.")
 	for _, name := range e.OldBackups {
 		fmt.Fprintf(w, "An upgrade has left the backup %s in the data directory.\n", name)
 	}

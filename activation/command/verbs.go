@@ -88,7 +88,7 @@ var groups = []group{
 		{use: "erase ORGANIZATION", short: "Permanently erase name, addresses, notes and device names; licenses keep working",
 			method: "POST", path: "customers/%s/erasure", table: printErasure,
 			asks: aboutCustomer("Erase %s permanently? This can't be undone. " +
-				"The customer gets no more emails, not even for a lost code.")},
+				"The customer gets no more emails, not even for a lost code. Backups that upgrades have left are deleted.")},
 		{use: "erasure ORGANIZATION", short: "Show whether the hosts have finished an erasure",
 			method: "GET", path: "customers/%s/erasure", table: printErasure},
 	}},

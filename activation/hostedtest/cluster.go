@@ -116,6 +116,11 @@ func (c *Cluster) awaitAll() error {
 	})
 }
 
+// Call makes a request of the admin API of the first node. path is below /api/v1/.
+func (c *Cluster) Call(method, path string, in, out any) error {
+	return call(*c.nodes[0].admin, method, path, in, out)
+}
+
 // CrashLeader ends the leading node without a handover or a last checkpoint. The port of its portal stays open and is
 // silent, as that of a machine without power.
 func (c *Cluster) CrashLeader() error {

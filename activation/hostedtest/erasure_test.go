@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -102,6 +103,9 @@ func TestErasure(t *testing.T) {
 	b.must(host.Stop()) // so that a checkpoint has the names too
 	b.must(host.Start())
 	b.backupHas(host.admin, "zenobia", "quentin")
+	for dir, server := range map[string]*remote.Client{host.Config.Data: host.admin, b.Data(): b.staff} {
+		b.must(os.WriteFile(filepath.Join(dir, "format-8.backup"), b.download(server, "backup"), 0o600))
+	}
 
 	b.erase(e)
 	b.awaitErasure(e)

@@ -4,9 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"io/fs"
-	"os"
-	"path/filepath"
 
 	"muster/internal/chain"
 )
@@ -97,10 +94,4 @@ func (tx *Tx) emptyLog() error {
 		}
 		return errors.New("a backup or another program still reads the database")
 	})
-}
-
-// UpgradeBackups names the files that upgrades have left in the data directory.
-func (s *Store) UpgradeBackups() []string {
-	names, _ := fs.Glob(os.DirFS(filepath.Dir(s.path)), "format-*.backup") // the pattern is valid
-	return names
 }

@@ -122,6 +122,9 @@ func (s *Store) Close() error {
 	return errors.Join(append(errs, s.lock.Close())...)
 }
 
+// Dir is the data directory.
+func (s *Store) Dir() string { return filepath.Dir(s.path) }
+
 // Read runs a look at one state.
 func (s *Store) Read(ctx context.Context, look func(*Tx) error) error {
 	return s.reading.run(ctx, "BEGIN", func(tx *Tx) error {

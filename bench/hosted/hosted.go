@@ -112,7 +112,17 @@ func (r *Run) open() (err error) {
 	if err := errors.Join(single.Stop(), single.Start(), r.allowTrials()); err != nil {
 		return err
 	}
-	r.cluster, err = r.vendor.AddCluster(clusterHost, 3, allowOneAddress)
+	if r.cluster, err = r.vendor.AddCluster(clusterHost, 3, allowOneAddress); err != nil {
+		return err
+	}
+	return r.switchBackupsOff()
+}
+
+// switchBackupsOff keeps the servers from writing a backup for each simulated day.
+func (r *Run) switchBackupsOff() (err error) {
+	for _, call := range []func(string, string, any, any) error{r.vendor.Call, r.vendor.Hosts[0].Call, r.cluster.Call} {
+		err = errors.Join(err, call(http.MethodPut, "backup-schedule", map[string]string{"every": "off"}, nil))
+	}
 	return err
 }
 

@@ -5,9 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"os"
 	"runtime"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -53,6 +51,13 @@ func (p *past) live(ctx context.Context, data string, customers int) (err error)
 		return err
 	}
 	defer func() { err = errors.Join(err, p.server.Close()) }()
+	api, err := p.api()
+	if err != nil {
+		return err
+	}
+	if err := bench.SwitchBackupsOff(ctx, api); err != nil {
+		return err
+	}
 	for customer := range customers {
 		project, err := p.vendor.sell(p.server.Store.Core, p.do, customer, offerOf(customer))
 		if err != nil {
@@ -200,12 +205,12 @@ func (p *past) operate(ctx context.Context, customers int) error {
 
 const newCustomer = "an import, and its license key"
 
+func (p *past) api() (*remote.Client, error) {
+	return remote.Local("muster", p.server.Plane.URL, p.server.Path(admin.TokenFile))
+}
+
 func (p *past) logIn(ctx context.Context) (*operator, error) {
-	token, err := os.ReadFile(p.server.Path(admin.TokenFile))
-	if err != nil {
-		return nil, err
-	}
-	api, err := (&remote.Program{Name: "muster"}).At(p.server.Plane.URL, strings.TrimSpace(string(token)), "")
+	api, err := p.api()
 	if err != nil {
 		return nil, err
 	}

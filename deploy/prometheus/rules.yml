@@ -57,8 +57,8 @@ groups:
           summary: "the scheduled backup of muster at {{ $labels.instance }} failed"
           remedy: "muster help MusterBackupFails"
       - alert: MusterBackupOld
-        # The three hours allow for summer time and a slow backup.
-        expr: time() - muster_backup_last_timestamp_seconds > (muster_backup_interval_seconds > 0) + 3 * 3600
+        # The three hours allow for summer time and a slow backup. A new server has no backup until its first night.
+        expr: time() - (muster_backup_last_timestamp_seconds != 0) > (muster_backup_interval_seconds > 0) + 3 * 3600
         for: 5m
         labels: {severity: warning}
         annotations:

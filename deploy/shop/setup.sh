@@ -103,8 +103,6 @@ check "$@"
 start_activation_server
 start_host
 connect_host
-muster backups schedule daily >/dev/null
-muster-vendor backups schedule daily >/dev/null
 start_proxy
 cat <<END
 Your program needs the portal https://$name and this vendor key:

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"muster/internal/diskspace"
 )
 
 var monday = time.Date(2026, 11, 23, 12, 0, 0, 0, time.UTC)
@@ -63,12 +65,12 @@ func TestPruneRemovesOnlyOwnOldBackups(t *testing.T) {
 
 func TestFailedBackupLeavesNothing(t *testing.T) {
 	f := &Folder{Path: filepath.Join(t.TempDir(), "new"), Server: "AB12"}
-	older, full := add(t, f, 0, true), errors.New("full")
-	f.Room = func() error { return full }
-	if _, err := f.Write(t.Context(), older.Time, true, content); !errors.Is(err, full) {
+	older := add(t, f, 0, true)
+	f.Measure = func(string) (diskspace.Space, error) { return diskspace.Space{Total: 1 << 30}, nil }
+	if _, err := f.Write(t.Context(), older.Time, true, content); !lacksRoom(err) {
 		t.Errorf("on a full disk: %v", err)
 	}
-	f.Room = nil
+	f.Measure = nil
 	ctx, stop := context.WithCancel(t.Context())
 	_, err := f.Write(ctx, monday.Add(time.Hour), true, func(w io.Writer) error {
 		err := content(w)

@@ -2,6 +2,8 @@
 //
 // A server names a [Folder], and gives it to a [Keeper]. The settings of the machine name the folder, and this package
 // names the files. So a caller of the API can't choose a path to write, read or delete.
+//
+// room.go bounds the space that backups take, and expiry.go removes those that no newer backup pushes out.
 package backups
 
 import (
@@ -19,6 +21,7 @@ import (
 	"syscall"
 	"time"
 
+	"muster/internal/diskspace"
 	"muster/internal/files"
 	"muster/internal/inplace"
 )
@@ -26,9 +29,13 @@ import (
 // Folder holds the backups of one server. Other files in it are ignored, also the backups of other servers.
 type Folder struct {
 	Path   string
-	Server string       // the beginning of the server's UUID or key id, a part of each file's name
-	Memo   string       // file outside the folder, by which the server recognizes it; "" for none. See memo.go
-	Room   func() error // fails when the disk is too full to go on writing; nil for no check
+	Server string // the beginning of the server's UUID or key id, a part of each file's name
+	Memo   string // file outside the folder, by which the server recognizes it; "" for none. See memo.go
+	Data   string // the server's data directory
+	// Needs is how many bytes the server needs free on the disk of Data; nil for none. See room.go.
+	Needs func() uint64
+	// Measure measures the disk of a directory; nil asks the operating system.
+	Measure func(dir string) (diskspace.Space, error)
 	// Default says that no setting names the folder. It then needs no memo, unless it leads to another disk.
 	Default bool
 	// Program begins the names of the files, and Extension ends them; "" for those of the license server.
@@ -41,7 +48,8 @@ func NewFolder(setting, data, server string) *Folder {
 	if whole, err := filepath.Abs(path); err == nil {
 		path = whole
 	}
-	return &Folder{Path: path, Server: server, Memo: filepath.Join(data, "backup-folder.json"), Default: setting == ""}
+	memo := filepath.Join(data, "backup-folder.json")
+	return &Folder{Path: path, Server: server, Memo: memo, Data: data, Default: setting == ""}
 }
 
 // DefaultFolder is the name of the folder in the data directory.
@@ -145,11 +153,15 @@ func (f *Folder) Write(ctx context.Context, at time.Time, scheduled bool, backup
 }
 
 func (f *Folder) write(ctx context.Context, path string, backup func(io.Writer) error) (int64, error) {
+	disk := f.disk()
+	if err := disk.checkRoom(0); err != nil {
+		return 0, err
+	}
 	out, err := files.OS{}.Create(path)
 	if err != nil {
 		return 0, err
 	}
-	checked := &checkedWriter{ctx: ctx, to: out, room: f.Room}
+	checked := &checkedWriter{ctx: ctx, to: out, disk: disk}
 	buffered := bufio.NewWriterSize(checked, 1<<20)
 	if err = backup(buffered); err == nil {
 		err = buffered.Flush()
@@ -164,13 +176,13 @@ func (f *Folder) write(ctx context.Context, path string, backup func(io.Writer) 
 type checkedWriter struct {
 	ctx     context.Context
 	to      io.Writer
-	room    func() error
+	disk    disk
 	written int64
 }
 
 func (w *checkedWriter) Write(p []byte) (n int, err error) {
-	if err = w.ctx.Err(); err == nil && w.room != nil {
-		err = w.room()
+	if err = w.ctx.Err(); err == nil {
+		err = w.disk.checkRoom(len(p))
 	}
 	if err == nil {
 		n, err = w.to.Write(p)
@@ -203,9 +215,17 @@ func (f *Folder) Prune(added File, keep int, now time.Time) error {
 		return seriesOf(file, now) != seriesOf(added, now) || file.Name == added.Name
 	})
 	for _, file := range list[min(len(list), max(keep-1, 0)):] {
-		err = errors.Join(err, os.Remove(filepath.Join(f.Path, file.Name)))
+		err = errors.Join(err, remove(f.Path, file.Name))
 	}
 	return err
+}
+
+// remove accepts a file that is gone already: backups expire while another one is written.
+func remove(dir, name string) error {
+	if err := os.Remove(filepath.Join(dir, name)); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
 }
 
 // Trim removes the oldest backups of each series, until keep are left.

@@ -55,9 +55,10 @@ func (k *Keeper) SetSchedule(r *http.Request, in Schedule) (Schedule, error) {
 	err := k.edit(r.Context(), func(s *State) *AuditEntry {
 		before := s.Schedule
 		in.Keep = cmp.Or(in.Keep, before.Keep)
-		s.Schedule, s.Failure = in, nil
+		s.Schedule, s.SetBy = in, byOperator
+		s.Failure, s.Crowded = nil, false
 		k.failure.Store(nil)
-		return &AuditEntry{callerOf(r), "server.backup-schedule", before, in}
+		return &AuditEntry{callerOf(r), scheduleSet, before, in}
 	})
 	return in, err
 }

@@ -1,7 +1,6 @@
 package backups
 
 import (
-	"cmp"
 	"context"
 	"io"
 	"log/slog"
@@ -20,6 +19,8 @@ type Server interface {
 	State(ctx context.Context) (State, error)
 	// Edit changes that state, and writes the returned entry into the audit, unless it is nil.
 	Edit(ctx context.Context, change func(*State) *AuditEntry) error
+	// Audited reports whether the audit log has an entry of a kind.
+	Audited(ctx context.Context, what string) (bool, error)
 	// WriteBackup writes a backup of everything.
 	WriteBackup(ctx context.Context, w io.Writer) error
 	// Leads reports whether this process is the one that writes backups now.
@@ -53,7 +54,7 @@ type Keeper struct {
 	writing sync.Mutex              // held while a backup goes into the folder
 	started sync.Once               // the first look at the folder
 	failure atomic.Pointer[Failure] // of this node; a full disk may keep it out of the state
-	known   atomic.Pointer[Status]  // as it was read last, for metrics
+	known   atomic.Pointer[State]   // as it was read last, for metrics
 	due     time.Time               // since when a backup is due on this node, zero if none is; only for CheckOverdue
 }
 
@@ -70,12 +71,6 @@ type Failure struct {
 	Error string    `json:"error"` // what happened, and what to do
 }
 
-// State is what a server stores for its keeper.
-type State struct {
-	Status
-	Scheduled time.Time `json:"scheduled,omitzero"` // the last scheduled backup; its file may have been moved away
-}
-
 const (
 	// Poll is how often a server calls [Keeper.BackUpIfDue] and [Keeper.CheckOverdue].
 	Poll = time.Minute
@@ -84,16 +79,6 @@ const (
 	// TimeMax is how long a caller may have to wait for a backup into the folder.
 	TimeMax = time.Hour
 )
-
-func (s *State) fillDefaults() { s.Every, s.Keep = cmp.Or(s.Every, Off), cmp.Or(s.Keep, KeepDefault) }
-
-// next is when the next scheduled backup is due, zero for never.
-func (s *State) next(now time.Time) time.Time {
-	if f := s.Failure; f != nil && !f.Time.After(now) && now.Sub(f.Time) < Retry {
-		return f.Time.Add(Retry)
-	}
-	return s.Next(s.Scheduled, now)
-}
 
 func (k *Keeper) now() time.Time {
 	now, _ := k.Server.Clocks()
@@ -113,7 +98,7 @@ func (k *Keeper) Read(ctx context.Context) (State, error) {
 	if own != nil && !k.lastGood(&s.Status).After(own.Time) && s.Every != Off && k.Server.Leads() {
 		s.Failure = own
 	}
-	k.known.Store(new(s.Status))
+	k.known.Store(new(s))
 	return s, nil
 }
 
@@ -150,17 +135,22 @@ func (k *Keeper) NoteDownload(ctx context.Context, began time.Time) {
 	})
 }
 
-// BackUpIfDue writes the scheduled backup.
+// scheduleName is the name in the audit log for what the keeper does by itself.
+const scheduleName = "schedule"
+
+// BackUpIfDue removes the backups that have to go, and writes the scheduled one.
 func (k *Keeper) BackUpIfDue(ctx context.Context) {
+	k.tidy(ctx)
 	if !k.Server.Leads() {
 		return
 	}
 	k.started.Do(k.prepareFolder)
+	_ = k.settle(ctx)                          // for a cluster, whose nodes start without a leader; the next call tries again
 	if !k.isDue(ctx) || !k.writing.TryLock() { // in this order, since the lock refuses backups on request
 		return
 	}
 	defer k.writing.Unlock()
-	if _, err := k.write(ctx, "schedule", true); err != nil && ctx.Err() == nil {
+	if _, err := k.write(ctx, scheduleName, true); err != nil && ctx.Err() == nil {
 		k.noteFailure(ctx, err)
 	}
 }
@@ -169,6 +159,40 @@ func (k *Keeper) isDue(ctx context.Context) bool {
 	s, err := k.Read(ctx)
 	now := k.localTime(ctx)
 	return err == nil && s.next(now).Equal(now)
+}
+
+// tidy runs on each node. It removes expired backups, and spare ones whose room the server needs by now.
+func (k *Keeper) tidy(ctx context.Context) {
+	s, err := k.Read(ctx)
+	if err != nil {
+		return
+	}
+	err = k.removeExpired(&s)
+	if err == nil && s.Every != Off && k.Folder.dataDiskIsShort() {
+		err = k.fit(ctx, &s)
+	}
+	k.Problems.Note(tidyingFails, err)
+}
+
+// fit removes the spare backups for which the disk has no room.
+func (k *Keeper) fit(ctx context.Context, s *State) error {
+	_, earlier := k.Server.Clocks()
+	removed, err := k.Folder.fit(earlier, s.SetBy == byDefault)
+	if removed {
+		k.noteCrowded(ctx, s)
+	}
+	return err
+}
+
+// noteCrowded follows the removal of spare backups. It is a problem if the operator has asked for more of them.
+func (k *Keeper) noteCrowded(ctx context.Context, s *State) {
+	k.Log.Info("the oldest scheduled backups were removed, to keep room on the disk", "folder", k.Folder.Path)
+	if s.SetBy == byOperator && k.Server.Leads() {
+		_ = k.edit(ctx, func(s *State) *AuditEntry { // after an error, the next removal notes it
+			s.Crowded = true
+			return nil
+		})
+	}
 }
 
 // prepareFolder removes the incomplete backups from before the start. It marks a folder that an older release has used.
@@ -180,7 +204,7 @@ func (k *Keeper) prepareFolder() {
 }
 
 // write adds a backup to the folder, and then removes the oldest. Before, it removes only those above the number to
-// keep: so an operator can make room on a full disk by lowering that number.
+// keep, and those whose room it needs.
 func (k *Keeper) write(ctx context.Context, who string, scheduled bool) (File, error) {
 	s, err := k.Read(ctx)
 	if err != nil {
@@ -188,34 +212,52 @@ func (k *Keeper) write(ctx context.Context, who string, scheduled bool) (File, e
 	}
 	_, earlier := k.Server.Clocks()
 	_ = k.Folder.Trim(s.Keep, earlier) // Write reports a folder that can't be used
-	file, err := k.Folder.Write(ctx, k.now(), scheduled, func(w io.Writer) error { return k.Server.WriteBackup(ctx, w) })
+	file, crowded, err := k.writeMakingRoom(ctx, scheduled)
 	if err != nil {
 		return file, web.Conflict("no backup was written to %s: %v", k.Folder.Path, err)
 	}
-	keep, err := k.noteWritten(ctx, who, file)
-	if err != nil {
+	if s, err = k.noteWritten(ctx, who, file); err != nil {
 		return file, err
 	}
-	k.prune(file, keep)
+	if crowded {
+		k.noteCrowded(ctx, &s)
+	}
+	k.prune(ctx, file, &s)
 	return file, nil
 }
 
-// noteWritten also returns the number to keep, which may have changed meanwhile.
-func (k *Keeper) noteWritten(ctx context.Context, who string, file File) (keep int, err error) {
+// writeMakingRoom removes twice as many spare backups after each try that had no room, so it needs few tries.
+func (k *Keeper) writeMakingRoom(ctx context.Context, scheduled bool) (file File, removed bool, err error) {
+	backup := func(w io.Writer) error { return k.Server.WriteBackup(ctx, w) }
+	for count := 1; ; count *= 2 {
+		file, err = k.Folder.Write(ctx, k.now(), scheduled, backup)
+		_, earlier := k.Server.Clocks()
+		if !lacksRoom(err) || !k.Folder.removeSpares(earlier, count) {
+			return file, count > 1, err
+		}
+	}
+}
+
+// noteWritten also returns the state, whose schedule may have changed meanwhile.
+func (k *Keeper) noteWritten(ctx context.Context, who string, file File) (after State, err error) {
 	err = k.edit(ctx, func(s *State) *AuditEntry {
-		s.Last, s.Failure, keep = file.Time, nil, s.Keep
+		s.Last, s.Failure, s.Crowded = file.Time, nil, false
 		if file.Scheduled {
 			s.Scheduled = file.Time
 		}
+		after = *s
 		k.failure.Store(nil)
 		return &AuditEntry{who, "server.backup", nil, map[string]string{"file": file.Name}}
 	})
-	return keep, err
+	return after, err
 }
 
-func (k *Keeper) prune(added File, keep int) {
+func (k *Keeper) prune(ctx context.Context, added File, s *State) {
 	_, earlier := k.Server.Clocks()
-	err := k.Folder.Prune(added, keep, earlier)
+	err := k.Folder.Prune(added, s.Keep, earlier)
+	if err == nil && s.Every != Off {
+		err = k.fit(ctx, s)
+	}
 	k.Problems.Note(k.PruningFails(), err)
 	if err != nil {
 		k.Log.Warn("old backups could not be removed; remove them manually", "error", err)

@@ -4,8 +4,8 @@ import "time"
 
 // Schedule says how often the server backs itself up.
 type Schedule struct {
-	Every string `json:"every"` // how often a backup is made: off, daily or weekly
-	// How many scheduled backups stay in the folder, and how many manual ones: 1 to 365; default: unchanged.
+	Every string `json:"every"` // how often a backup is made: off, daily or weekly; a new server has daily
+	// How many scheduled backups stay in the folder at most, and how many manual ones: 1 to 365; default: unchanged.
 	Keep int `json:"keep" api:"optional"`
 }
 
@@ -22,9 +22,11 @@ const (
 	KeepMax     = 365
 )
 
+const day = 24 * time.Hour
+
 // Interval is the time between two scheduled backups, 0 if the schedule is off.
 func (s Schedule) Interval() time.Duration {
-	return map[string]time.Duration{Daily: 24 * time.Hour, Weekly: 7 * 24 * time.Hour}[s.Every]
+	return map[string]time.Duration{Daily: day, Weekly: 7 * day}[s.Every]
 }
 
 // hour is when a backup is due, each day or each Sunday. Most zones change to summer time at another hour.
@@ -39,9 +41,9 @@ func (s Schedule) Next(last, now time.Time) time.Time {
 	if last.IsZero() || last.After(now) { // after: the clock was set back
 		return now
 	}
-	year, month, day := last.In(now.Location()).Date()
-	for ; ; day++ {
-		next := time.Date(year, month, day, hour, 0, 0, 0, now.Location())
+	year, month, date := last.In(now.Location()).Date()
+	for ; ; date++ {
+		next := time.Date(year, month, date, hour, 0, 0, 0, now.Location())
 		if !next.After(last) || s.Every == Weekly && next.Weekday() != time.Sunday {
 			continue
 		}

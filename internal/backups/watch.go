@@ -39,18 +39,38 @@ func (k *Keeper) Health() *Health {
 	if s == nil {
 		return nil
 	}
-	return &Health{Last: max(k.lastGood(s).Unix(), 0), Interval: s.Interval(), Failed: s.Failure != nil}
+	return &Health{Last: max(k.lastGood(&s.Status).Unix(), 0), Interval: s.Interval(), Failed: s.Failure != nil}
 }
 
-// Failures has the failure of the scheduled backup as a lasting problem.
-func (k *Keeper) Failures() []problems.Lasting {
+// Failures has the lasting problems that the state shows.
+func (k *Keeper) Failures() (list []problems.Lasting) {
 	s := k.known.Load()
-	if s == nil || s.Failure == nil {
+	if s == nil {
 		return nil
 	}
-	return []problems.Lasting{{
-		Kind: problems.Backup, Urgent: true, Page: Page, Text: "the scheduled backup failed", Advice: s.Failure.Error,
-	}}
+	if s.Failure != nil {
+		list = append(list, problems.Lasting{
+			Kind: problems.Backup, Urgent: true, Page: Page, Text: "the scheduled backup failed", Advice: s.Failure.Error,
+		})
+	}
+	if s.Crowded {
+		list = append(list, k.crowdedProblem(s))
+	}
+	return list
+}
+
+func (k *Keeper) crowdedProblem(s *State) problems.Lasting {
+	return problems.Lasting{
+		Kind: problems.DataDirectory, Subject: "backup-room", Page: Page,
+		Text: fmt.Sprintf("the disk has no room for %d backups, so the oldest were removed", s.Keep),
+		Advice: fmt.Sprintf(`free space, or name a folder on another disk in the setting backup-dir, and run `+
+			`"%s backups now". Or keep fewer, with "%[1]s backups schedule %s --keep N"`, k.Folder.program(), s.Every),
+	}
+}
+
+var tidyingFails = problems.Lasting{
+	Kind: problems.DataDirectory, Subject: "expired-backups", Page: Page, Text: "an expired backup can't be removed",
+	Advice: "remove that file manually",
 }
 
 // PruningFails is the problem of old backups that stay.

@@ -112,6 +112,9 @@ func (a *Server) Note() error {
 		if err := errors.Join(a.API.RecordRestores(context.Background(), a.server.Restores()), a.offerSetup()); err != nil {
 			return err
 		}
+		if err := a.API.StartBackups(context.Background(), a.server.Dir.Fresh); err != nil {
+			return err
+		}
 		a.API.ApplyPresets(context.Background()) // so that they are in force when the server says that it is ready
 	}
 	go a.runPresets()

@@ -105,6 +105,9 @@ func (h *history) setUp(ctx context.Context, from seller) (err error) {
 	if h.api, err = remote.Local("muster", h.server.Plane.URL, h.server.Path(admin.TokenFile)); err != nil {
 		return err
 	}
+	if err := bench.SwitchBackupsOff(ctx, h.api); err != nil {
+		return err
+	}
 	for _, p := range h.company.purchases {
 		if h.projects[p.project], err = from.deliver(ctx, h, &p); err != nil {
 			return fmt.Errorf("license %s: %w", p.license, err)

@@ -76,7 +76,10 @@ func (s *shop) start(d *demo) error {
 	if err != nil {
 		return err
 	}
-	if s.staff, err = remote.Local("muster-vendor", url, filepath.Join(data, "local.token")); err != nil {
+	if s.staff, err = remote.Local("muster-vendor", url, filepath.Join(data, "local.token")); err == nil {
+		err = bench.SwitchBackupsOff(context.Background(), s.staff)
+	}
+	if err != nil {
 		s.close()
 	}
 	return err

@@ -14,6 +14,7 @@ import (
 
 	"muster/admin"
 	"muster/admin/access"
+	"muster/bench"
 	"muster/internal/accounts"
 	"muster/internal/freeport"
 	"muster/internal/remote"
@@ -71,8 +72,10 @@ func (s *stage) open() error {
 		return err
 	}
 	s.server = opened
-	s.api, err = remote.Local("muster", opened.Plane.URL, opened.Path(admin.TokenFile))
-	return err
+	if s.api, err = remote.Local("muster", opened.Plane.URL, opened.Path(admin.TokenFile)); err != nil {
+		return err
+	}
+	return bench.SwitchBackupsOff(context.Background(), s.api)
 }
 
 // close stops the server, if it runs.

@@ -151,6 +151,13 @@ func TestDemoShowsCompany(t *testing.T) {
 	if server.Counts.Devices != 2031 {
 		t.Errorf("the server knows %d devices, want 2,031: those of the history go on", server.Counts.Devices)
 	}
+	wantNoBackups(t, page("settings/backup"))
+}
+
+// wantNoBackups reads the page Backup of a throwaway server. [ACT-7]
+func wantNoBackups(t *testing.T, page string) {
+	t.Helper()
+	wantAll(t, "the page Backup", page, "No backup is known yet", "The server can back itself up")
 }
 
 // The demo keeps the directory that was named, and does not write into the data of another server.

@@ -163,6 +163,7 @@ func TestDemoWithVendor(t *testing.T) {
 	wantAll(t, "the vendor's customers", page("customers"), "This is a demo", "Riverside Logistics", "Alpine Freight")
 	wantAll(t, "the vendor's usage", page("usage"), "Route Planner", "quota reached")
 	wantAll(t, "the vendor's hosts", page("hosts"), "host1", "serving")
+	wantNoBackups(t, page("settings/backup"))
 	cookies, _ := cookiejar.New(nil)
 	answer, err := (&http.Client{Jar: cookies}).Get(d.facts["buyer's page"])
 	if err != nil {

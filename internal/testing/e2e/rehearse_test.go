@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"sync"
 	"syscall"
@@ -119,6 +120,15 @@ func TestRehearsalSteps(t *testing.T) { // [TOOL-4]
 			t.Errorf("in the grace: %v, problems %q", err, said)
 		}
 	})
+}
+
+func TestRehearsalMakesNoBackups(t *testing.T) { // [ACT-7]
+	proof.Slow(t)
+	data, _ := filepath.Glob(filepath.Join(rehearse(t).temp, "*", "data"))
+	if len(data) != 1 {
+		t.Fatalf("the rehearsal has the data directories %q", data)
+	}
+	wantAll(t, "the schedule", mustMuster(t, "backups", "list", "--json", "--data", data[0]), `"every": "off"`)
 }
 
 // TestSecondRehearsal: the directory of an earlier rehearsal, with its grant and unsent usage, does no harm.

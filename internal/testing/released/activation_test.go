@@ -127,6 +127,10 @@ func TestActivationServers(t *testing.T) {
 					t.Errorf("a change of the quota gives an old license the term %s", c.Field)
 				}
 			}
+			p.must(t, dir, "muster-vendor", "customer", "erase", "200001", "--yes", "--data", "vendor")
+			if left, _ := filepath.Glob(filepath.Join(dir, "vendor", "format-*")); left != nil { // [SALE-7]
+				t.Errorf("the erased buyer is still in %q", left)
+			}
 		})
 	}
 }

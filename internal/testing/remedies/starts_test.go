@@ -66,6 +66,14 @@ var startRows = []row{{
 		"; cp -a /srv/muster/. " + data + "; cat /dev/zero >" + data + "filler || true"),
 	manual: remedies{"free some space": sudo("rm " + data + "filler")},
 }, {
+	name: "upgrade without room", start: "the upgrade's backup failed",
+	given: sudo("mv " + data + " /srv/; mkdir " + data + "; mount -t tmpfs -o size=600m tmpfs " + data +
+		"; cp -a /srv/muster/. " + data + "; sed -i s/12/8/ " + data + "FORMAT; fallocate -l 500m " + data + "filler"),
+	advice: remedies{
+		"free space":                  sudo("rm " + data + "filler"),
+		"set upgrade-backup to false": all(setting("upgrade-backup: false"), startService, sudo("rm "+data+"filler"), stopService),
+	},
+}, {
 	name: "lost identity", start: "restore it from a backup",
 	given:  all(startService, use, stopService, sudo("rm "+data+"identity.json")),
 	manual: remedies{identityBack: sudo("muster restore " + tuesday + " --data spare; " + identityBack)},
