@@ -57,6 +57,7 @@ func (b *bed) accessTable(project string) []accessRow {
 		{"GET", "/api/v1/backups", noBody, who, not, ok, ok, 0},
 		{"POST", "/api/v1/backups", noBody, who, not, not, created, 0},
 		{"GET", "/api/v1/backups/identity.json", noBody, who, not, not, 404, 0},
+		{"POST", "/api/v1/go-live", noBody, who, not, not, 204, 0},
 		{"PUT", "/api/v1/backup-schedule", jsonBody(`{"every": "daily"}`), who, not, not, ok, 0},
 		{"PUT", "/api/v1/server/portal/certificate", jsonBody(`{"certificate": ""}`), who, not, not, ok, 0},
 		{"DELETE", "/api/v1/server/portal/certificate", noBody, who, not, not, gone, 0},

@@ -49,6 +49,7 @@ type Config struct {
 	Cluster Cluster
 	Remote  RemotePort
 	Backups *backups.Folder // into which the server writes its own backups
+	Restore *PendingRestore // nil for none
 	// Clustered says that the server is a node of one, whose nodes share the logins of browsers.
 	Clustered bool
 
@@ -120,12 +121,14 @@ func New(c Config) *Admin {
 		},
 	})
 	zones := &zoneAPI{p, objects.NewKind[Zone](store, catalog.ObjectDisplay)}
+	backing := newBackupAPI(p, store, zones)
+	p.AlertReach.Hold = backing.keeper.Hold // before any part takes the reach
 	keys := &shownKeys{p, objects.NewKind[shownKey](store, catalog.ObjectShownKey)}
 	a := &Admin{shared: p, store: store, keys: keys, alerting: newAlerting(p, store), events: newListeners()}
 	a.api = sync.OnceValue(a.mux)
 	a.activations = &activations{shared: p, kind: objects.NewKind[activation](store, catalog.ObjectActivation)}
 	a.presets = &presets{activations: a.activations, settled: map[[32]byte]bool{}, links: map[string]*linkRetry{}}
-	a.backups = newBackupAPI(p, store, zones)
+	a.backups = backing
 	a.problems = &problemList{alerting: a.alerting, backups: a.backups, presets: a.presets}
 	a.alerting.others = []measuring{a.problems.measures, a.backups.measures, a.activations.measures}
 	company := &companyAPI{p, objects.NewKind[Company](store, catalog.ObjectCompany)}
@@ -226,10 +229,14 @@ func (a *Admin) RunAlerts(ctx context.Context) { a.alerting.run(ctx) }
 // RunUpdates asks the vendors of licenses that were activated by code for newer revisions, until ctx ends.
 func (a *Admin) RunUpdates(ctx context.Context) { a.activations.run(ctx) }
 
-// StartBackups prepares the schedule of a single server. isNew says that this start has created its data directory.
+// StartBackups stores a pending restore, and prepares the schedule. It is for a single server, or the node that leads.
+// isNew says that this start has created the data directory.
 func (a *Admin) StartBackups(ctx context.Context, isNew bool) error {
-	return a.backups.keeper.Start(ctx, isNew)
+	return errors.Join(a.backups.storeRestore(ctx), a.backups.keeper.Start(ctx, isNew))
 }
+
+// Hold returns an error while this server must contact nobody, see [outbound.Hold].
+func (a *Admin) Hold(ctx context.Context) error { return a.AlertReach.Hold.Check(ctx) }
 
 // RunBackups makes the scheduled backups, until ctx ends.
 func (a *Admin) RunBackups(ctx context.Context) { a.backups.run(ctx) }

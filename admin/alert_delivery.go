@@ -275,6 +275,9 @@ func (a *alertAPI) sendTest(r *http.Request) (AlertMessage, error) {
 	if len(channels) == 0 {
 		return AlertMessage{}, web.Conflict("there is nobody to tell: set a mail server or a webhook first (muster alerts mail, muster alerts webhook)")
 	}
+	if err := a.AlertReach.Hold.Check(r.Context()); err != nil {
+		return AlertMessage{}, err
+	}
 	ctx, cancel := context.WithTimeout(r.Context(), testTimeout)
 	defer cancel()
 	m := objects.Object[alertMessage]{V: *newAlertMessage(a.now(), nil, channels)}

@@ -53,7 +53,7 @@ func newAlerting(p *shared, store *objects.Store) *alerting {
 		woken:    make(chan struct{}, 1),
 	}
 	l.feeder = auditFeeder{alerting: l, sent: objects.NewKind[auditFeed](store, catalog.ObjectAuditFeed)}
-	l.queue.Due, l.queue.Now = l.eachDue, p.Now
+	l.queue.Due, l.queue.Now, l.queue.Hold = l.eachDue, p.Now, p.AlertReach.Hold
 	return l
 }
 

@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"muster/admin/access"
@@ -28,10 +29,28 @@ type backupAPI struct {
 	keeper *backups.Keeper
 	kind   *objects.Kind[backupState]
 	zones  *zoneAPI
+
+	editing sync.Mutex                     // so that only one edit stores the restore
+	restore atomic.Pointer[PendingRestore] // nil once the state has it
+}
+
+// PendingRestore is a restore that the state does not know of yet [OPS-8].
+type PendingRestore struct {
+	Copy   bool         // the operator has not said that this is the real server
+	Stored func() error // is called once the state has it
+}
+
+// applyTo accepts a nil restore.
+func (r *PendingRestore) applyTo(s backups.State) backups.State {
+	if r != nil {
+		s.Restored = r.Copy
+	}
+	return s
 }
 
 func newBackupAPI(p *shared, store *objects.Store, zones *zoneAPI) *backupAPI {
 	a := &backupAPI{shared: p, kind: objects.NewKind[backupState](store, catalog.ObjectBackups), zones: zones}
+	a.restore.Store(p.Restore)
 	a.keeper = &backups.Keeper{Config: backups.Config{
 		Server: a, Folder: p.Backups, Clustered: p.Clustered, Log: p.Log, Problems: p.Problems,
 	}}
@@ -53,6 +72,8 @@ func (a *backupAPI) routes() []route {
 			Summary: "Download a backup from the server's folder"},
 		{Method: "PUT", Path: "/api/v1/backup-schedule", Needs: access.ScopeWrite, Handler: rest.JSON(a.keeper.SetSchedule),
 			Summary: "Set the backup schedule, and how many backups to keep"},
+		{Method: "POST", Path: "/api/v1/go-live", Needs: access.ScopeWrite, Handler: rest.Does(a.keeper.GoLive),
+			Summary: "Make a restored copy the real server, which contacts others"},
 	}
 }
 
@@ -69,13 +90,17 @@ func backupStateOf(list []objects.Object[backupState]) backups.State {
 }
 
 func (a *backupAPI) State(ctx context.Context) (backups.State, error) {
+	restore := a.restore.Load() // first: afterwards, a nil could go with the state from before its edit
 	list, err := a.kind.All(ctx)
-	return backupStateOf(list), err
+	return restore.applyTo(backupStateOf(list)), err
 }
 
 func (a *backupAPI) Edit(ctx context.Context, change func(*backups.State) *backups.AuditEntry) error {
-	return a.kind.Edit(ctx, func(c *engine.Core, list []objects.Object[backupState]) error {
-		s := backupStateOf(list)
+	a.editing.Lock()
+	defer a.editing.Unlock()
+	restore := a.restore.Load()
+	err := a.kind.Edit(ctx, func(c *engine.Core, list []objects.Object[backupState]) error {
+		s := restore.applyTo(backupStateOf(list))
 		if e := change(&s); e != nil {
 			if err := a.audit.Record(c, e.Who, e.What, "server", e.Before, e.After); err != nil {
 				return err
@@ -83,6 +108,22 @@ func (a *backupAPI) Edit(ctx context.Context, change func(*backups.State) *backu
 		}
 		return a.kind.Put(c, backupStateID, new(backupState(s)))
 	})
+	if err != nil || restore == nil {
+		return err
+	}
+	if err := restore.Stored(); err != nil {
+		return err
+	}
+	a.restore.Store(nil)
+	return nil
+}
+
+// storeRestore makes sure that the state has the pending restore. Any other edit stores it too.
+func (a *backupAPI) storeRestore(ctx context.Context) error {
+	if a.restore.Load() == nil {
+		return nil
+	}
+	return a.Edit(ctx, func(*backups.State) *backups.AuditEntry { return nil })
 }
 
 func (a *backupAPI) Audited(ctx context.Context, what string) (bool, error) {

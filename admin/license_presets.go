@@ -170,6 +170,9 @@ func (p *presets) applyLink(ctx context.Context, text string, online bool) error
 	if !p.isReady() {
 		return errors.New("the link is not activated yet; the node that leads shows why")
 	}
+	if err := p.mayContact(ctx); err != nil { // before the pause begins to grow
+		return err
+	}
 	retry := cmp.Or(p.links[link.Code], &linkRetry{pause: presetsPoll})
 	if online && !time.Now().Before(retry.next) {
 		retry.failure = p.activateLink(ctx, text)

@@ -88,6 +88,7 @@ muster_problems{kind="hardware-changed"} 0
 muster_problems{kind="items-suspended"} 0
 muster_problems{kind="memory"} 0
 muster_problems{kind="orders"} 0
+muster_problems{kind="restored"} 0
 muster_problems{kind="setting"} 0
 muster_problems{kind="vendor"} 0
 # HELP muster_project_item_seats Seats of the item that devices hold through the project.

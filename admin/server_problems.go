@@ -82,6 +82,7 @@ func (l *problemList) refresh(ctx context.Context) {
 	if state := l.Condition().State; state != StateServing && state != StateFollowing {
 		return
 	}
+	l.backups.keeper.Status(ctx) // another node may have changed it
 	undelivered, deliveriesErr := l.ofDeliveries(ctx)
 	copies, copiesErr := l.ofCopies(ctx)
 	silent, vendorsErr := l.ofVendors(ctx)
@@ -91,13 +92,13 @@ func (l *problemList) refresh(ctx context.Context) {
 }
 
 // measures has the problems for alerts. Backups and copies have rules of their own, and an alert about
-// undelivered alerts would wait behind them.
+// undelivered alerts would wait behind them. One about a restored copy would arrive when it is no longer true.
 func (l *problemList) measures(ctx context.Context) (list []alerts.Measure, err error) {
 	if l.Clustered && l.cluster.Load() == nil {
 		list, err = l.formerOfCluster(ctx)
 	}
 	for _, p := range l.current(ctx) {
-		if p.Kind != problems.Backup && p.Kind != problems.Copy && p.Kind != problems.Alerts {
+		if !slices.Contains([]problems.Kind{problems.Backup, problems.Copy, problems.Alerts, problems.Restored}, p.Kind) {
 			list = append(list, alerts.MeasureOf(p))
 		}
 	}

@@ -130,7 +130,7 @@ func (a *activations) lossesOf(ctx context.Context, plan *activationPlan) []stri
 // plan asks the vendor what an activation would do.
 func (a *activations) plan(ctx context.Context, in ActivationLink) (plan activationPlan, err error) {
 	link, err := vendorapi.ParseLink(in.Link, in.Address)
-	if err := cmp.Or(a.mayContact(), err, in.Certificate.Check()); err != nil {
+	if err := cmp.Or(a.mayContact(ctx), err, in.Certificate.Check()); err != nil {
 		return plan, err
 	}
 	cat, err := a.catalog()

@@ -158,12 +158,12 @@ func (a *activations) clientOf(v *activation) *vendorapi.Client {
 	return a.client(vendorapi.Link{Address: v.Address, Code: v.Code}, v.Certificate)
 }
 
-func (a *activations) mayContact() error {
+func (a *activations) mayContact(ctx context.Context) error {
 	if a.Offline {
 		return web.Conflict("this server contacts no vendor, since its setting " +
 			"contact-vendors is false; open the activation link in a browser and import the file")
 	}
-	return nil
+	return a.AlertReach.Hold.Check(ctx)
 }
 
 // keep stores the code of a license that was just imported, as part of an edit. Consent to statements holds for one
@@ -318,7 +318,7 @@ func (a *activations) removeActivation(r *http.Request) error {
 }
 
 func (a *activations) checkNow(r *http.Request) (Activation, error) {
-	if err := a.mayContact(); err != nil {
+	if err := a.mayContact(r.Context()); err != nil {
 		return Activation{}, err
 	}
 	if err := a.check(r.Context(), r.PathValue("licenseId")); err != nil {
@@ -330,7 +330,7 @@ func (a *activations) checkNow(r *http.Request) (Activation, error) {
 // sendNewest adds the vendor's key file if an import needs it: see [ImportFiles.Add].
 func (a *activations) sendNewest(w http.ResponseWriter, r *http.Request) error {
 	v, err := a.find(r.Context(), r.PathValue("licenseId"))
-	if err := cmp.Or(a.mayContact(), err); err != nil {
+	if err := cmp.Or(a.mayContact(r.Context()), err); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), vendorTimeout)

@@ -54,7 +54,7 @@ func (a *activations) nextContact(id string, now int64, failures int) int64 {
 // run makes the contacts that are due, until ctx ends.
 func (a *activations) run(ctx context.Context) {
 	a.poll(ctx, contactsPoll, func(ctx context.Context) {
-		if a.isReady() {
+		if a.isReady() && a.mayContact(ctx) == nil {
 			a.checkDue(ctx)
 		}
 	})

@@ -20,7 +20,7 @@ import (
 // Only then it takes its place. The former content, if replace allows that, is kept in the folder that is returned,
 // "" if there was none: beside the directory, or inside one that can't be renamed, such as a mount point.
 // If path is a link, its target is replaced. The new files belong to the owner of the former directory, or else of
-// its parent.
+// its parent. The restored directory is a copy, unless check calls [MarkReal].
 func Restore(r io.Reader, path string, replace bool, opt Options, check func(unpacked string) error) (before string, err error) {
 	if err := owner.CheckLink(path); err != nil {
 		return "", err
@@ -45,6 +45,9 @@ type restoring struct {
 func (r restoring) unpack(dir string) error {
 	u := &unpacking{dir: dir}
 	if err := u.run(r.backup, r.opt); err != nil {
+		return err
+	}
+	if err := RestoredCopy.write(dir); err != nil {
 		return err
 	}
 	if err := r.check(dir); err != nil {

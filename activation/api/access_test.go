@@ -60,7 +60,7 @@ func accessTable(license string) []accessRow {
 		{"POST", e + "/free-seat", SeatToFree{}, access.Support}, {"POST", e + "/hosting", MoveToHost{}, access.Issuer},
 		{"POST", "customers/x/erasure", nil, access.Owner}, {"GET", "customers/x/erasure", nil, access.Auditor},
 		{"GET", "backups", nil, access.Auditor}, {"POST", "backups", nil, access.Owner}, {"GET", "backups/x", nil, access.Owner},
-		{"PUT", "backup-schedule", `{}`, access.Owner},
+		{"PUT", "backup-schedule", `{}`, access.Owner}, {"POST", "go-live", nil, access.Owner},
 		{"GET", "/healthz", nil, access.Nobody}, {"GET", "/readyz", nil, access.Nobody}, {"GET", "/metrics", nil, access.Auditor},
 		{"GET", "links", nil, access.Auditor}, {"PATCH", "links", Links{}, access.Owner},
 		{"GET", "brand", nil, access.Auditor}, {"GET", "logo", nil, access.Auditor},

@@ -30,6 +30,8 @@ func (s *Server) backupRoutes() []route {
 			Summary: "Download a backup from the server's folder"},
 		{Method: "PUT", Path: "/api/v1/backup-schedule", Needs: access.Owner, Handler: rest.JSON(s.backups.SetSchedule),
 			Summary: "Set the backup schedule, and how many backups to keep"},
+		{Method: "POST", Path: "/api/v1/go-live", Needs: access.Owner, Handler: rest.Does(s.backups.GoLive),
+			Summary: "Make a restored copy the real server, which contacts others"},
 	}
 }
 
@@ -82,6 +84,33 @@ func (x *apiRequest) sendBackup(name string, backup io.Reader) error {
 type backedUp struct{ *Server }
 
 const backupsSetting = "backups"
+
+// RestoredAsCopy is [Restored] for a server that contacts nobody until it goes live [OPS-8].
+func RestoredAsCopy(tx *store.Tx) error {
+	if err := Restored(tx); err != nil {
+		return err
+	}
+	return markCopy(tx, true)
+}
+
+// mayContact refuses a request that has to reach somebody, while this server is a restored copy. Customers and visitors
+// can't follow the advice for the staff.
+func (x *apiRequest) mayContact() error {
+	err := x.backups.Hold(x.r.Context())
+	if err != nil && (x.route.Needs == codeHolder || x.route.Needs == access.Nobody) {
+		return notReady("your vendor's server can't do this at the moment; try again later, or ask your vendor")
+	}
+	return err
+}
+
+func markCopy(tx *store.Tx, isCopy bool) error {
+	var state backups.State
+	if err := tx.Setting(backupsSetting, &state); err != nil || state.Restored == isCopy {
+		return err
+	}
+	state.Restored = isCopy
+	return tx.Set(backupsSetting, state)
+}
 
 func (s backedUp) State(ctx context.Context) (state backups.State, err error) {
 	err = s.Store.Read(ctx, func(tx *store.Tx) error { return tx.Setting(backupsSetting, &state) })

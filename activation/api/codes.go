@@ -105,8 +105,10 @@ func (x *apiRequest) checkCodeMail(tx *store.Tx, e *sale.Record, customer *Custo
 	case len(customer.Contacts) == 0:
 		return web.Conflict("%s has no email address; add one to the customer first", customer.Name)
 	}
-	_, err := x.office.CodeOf(tx, e)
-	return err
+	if _, err := x.office.CodeOf(tx, e); err != nil {
+		return err
+	}
+	return x.mayContact()
 }
 
 // LostCode asks for the activation codes of a customer.
@@ -130,6 +132,9 @@ func mailLostCodes(r *http.Request, in LostCode) error {
 		return web.Invalid("mail", "%q is no email address; give the one that your vendor writes to", address)
 	}
 	if err := x.codes.Enter(web.SourceOf(r).String(), x.Now()); err != nil {
+		return err
+	}
+	if err := x.mayContact(); err != nil {
 		return err
 	}
 	return x.Store.Write(r.Context(), func(tx *store.Tx) error {

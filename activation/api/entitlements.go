@@ -179,6 +179,9 @@ func showEntitlement(x *apiRequest, tx *store.Tx) (answer Entitlement, err error
 	answer.Warnings = row.V.Warnings(x.unix())
 	if err == nil && answer.Hosting != nil {
 		answer.Hosting.Newer, err = hostsync.HostHasNewer(tx, &row.V)
+		if !answer.Hosting.Waiting.IsZero() {
+			answer.Hosting.Error = cmp.Or(x.backups.WhyHeld(), answer.Hosting.Error)
+		}
 	}
 	return answer, err
 }

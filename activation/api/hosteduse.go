@@ -150,6 +150,9 @@ func (h *hostedLicense) ask(x *apiRequest, requests func(context.Context) error)
 	case h.link == nil || !h.Hosting.HasKey():
 		return notReady("the license is still being set up; try again in a minute")
 	}
+	if err := x.mayContact(); err != nil {
+		return err
+	}
 	ctx, cancel := context.WithTimeout(x.r.Context(), buyerTimeout)
 	defer cancel()
 	err := requests(ctx)

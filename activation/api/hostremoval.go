@@ -64,6 +64,9 @@ func readAllCounts(x *apiRequest) error {
 	if err != nil || len(metered) == 0 {
 		return nil // the transaction refuses what is wrong
 	}
+	if err := x.mayContact(); err != nil {
+		return err
+	}
 	x.hostCounts = newHostCounts(link.Server)
 	err = link.EachItem(x.r.Context(), func(it hosts.Item) { x.hostCounts.add(it, x.unix()) })
 	if err != nil {

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -98,6 +99,7 @@ func (s *Server) hostView(tx *store.Tx, link *hosts.Link) (v Host, err error) {
 	if status.Err != nil {
 		v.Error = hostsync.AwayCause(status.Err)
 	}
+	v.Error = cmp.Or(s.backups.WhyHeld(), v.Error)
 	if v.Licenses, _, err = store.Value[int](tx, "SELECT count(*) FROM entitlements WHERE host = ?", v.Name); err != nil {
 		return v, err
 	}
@@ -173,7 +175,10 @@ func addHost(r *http.Request, in NewHost) (Host, error) {
 	if token == "" || len(token) > tokenMax || strings.ContainsFunc(token, notInToken) {
 		return Host{}, web.Invalid("token", "give only the token that \"muster token create\" prints on the host")
 	}
-	var err error
+	err := x.mayContact()
+	if err != nil {
+		return Host{}, err
+	}
 	if h.Server, err = identifyHost(r, h, token); err != nil {
 		return Host{}, err
 	}
@@ -303,6 +308,9 @@ func (x *apiRequest) hostAfter(work func(*hosts.Link) error) (v Host, err error)
 
 func checkHost(r *http.Request) (Host, error) {
 	x := requestOf(r)
+	if err := x.mayContact(); err != nil {
+		return Host{}, err
+	}
 	return x.hostAfter(func(link *hosts.Link) error {
 		link.Syncing.Lock()
 		defer link.Syncing.Unlock()

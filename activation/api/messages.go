@@ -74,6 +74,9 @@ func testMessage(x *apiRequest, tx *store.Tx) error {
 	if mail == nil && len(hooks) == 0 {
 		return web.Conflict("there is nobody to tell; set a mail server or a webhook first")
 	}
+	if err := x.mayContact(); err != nil {
+		return err
+	}
 	var to []string
 	if mail != nil {
 		to = []string{mail.To}

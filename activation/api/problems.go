@@ -21,6 +21,9 @@ const problemRepeat = 7 * day
 // tellProblems sends the staff the lasting problems. After a failure, its next call tries again.
 func (s *Server) tellProblems(ctx context.Context) {
 	for _, p := range s.Problems.List() {
+		if p.Kind == problems.Restored { // the message would arrive when it is no longer true
+			continue
+		}
 		var sent bool // the advice may name another file each time
 		err := s.Store.Read(ctx, func(tx *store.Tx) (err error) {
 			sent, err = outbox.SentSince(tx, p.Text+": ", s.unix()-problemRepeat)

@@ -19,6 +19,7 @@ import (
 	"muster/internal/accounts"
 	"muster/internal/backups"
 	"muster/internal/notices"
+	"muster/internal/outbound"
 	"muster/internal/problems"
 	"muster/internal/web"
 	"muster/internal/web/rest"
@@ -96,6 +97,9 @@ func New(c Config) *Server {
 		Server: backedUp{s}, Folder: c.Backups, Log: c.Log, Problems: c.Problems,
 	}}
 	s.Problems.Watch(s.backups.Failures)
+	reach := outbound.Reach{Hold: s.backups.Hold}
+	s.keeper.Links.Reach = reach
+	s.outbox.SetReach(reach)
 	s.metrics = s.metricsHandler()
 	return s
 }

@@ -83,12 +83,12 @@ func (x *apiRequest) writeFile(text string) error {
 // lostRevisions are how many license files of one license may have been issued after a backup.
 const lostRevisions = 100
 
-// Restored is for a database that was restored from a backup: files that were issued since are
+// Restored is for the real server's database when it was restored from a backup: files that were issued since are
 // not in it, and customers have them. The next ones get higher revisions, or their servers
 // would refuse them: also the first one of a license that the backup has as not activated.
 // Hosts have newer files too, and customers have newer numbers.
 func Restored(tx *store.Tx) error {
-	if err := errors.Join(hostsync.ForgetComparisons(tx), sale.SkipCustomerNumbers(tx)); err != nil {
+	if err := errors.Join(hostsync.ForgetComparisons(tx), sale.SkipCustomerNumbers(tx), markCopy(tx, false)); err != nil {
 		return err
 	}
 	return tx.Run("UPDATE entitlements SET doc = json_set(doc, '$.floor', max(doc ->> '$.revision', coalesce(doc ->> '$.floor', 0)) + ?)", lostRevisions)

@@ -33,6 +33,8 @@ type Summary struct {
 	Signer      SignerState `json:"signer"`                // whether licenses can be signed
 	CustomerURL string      `json:"customerUrl"`           // the address of the customers' portal
 	Problems    []string    `json:"problems,omitempty"`    // the health problems of the server, each with its remedy
+	// The server is a restored copy: emails, webhooks and changes for hosts wait until POST go-live.
+	Restored bool `json:"restored,omitempty"`
 }
 
 // Count is how many entitlements have a state.
@@ -53,6 +55,7 @@ func (s *Server) summaryRoutes() []route {
 
 func showSummary(x *apiRequest, tx *store.Tx) (answer Summary, err error) {
 	answer = Summary{Version: x.Version, States: []Count{}, CustomerURL: x.CustomerURL()}
+	answer.Restored = x.backups.WhyHeld() != ""
 	if answer.Problems, err = erasureWarnings(tx, "", x.keeper.IsLate); err != nil {
 		return answer, err
 	}

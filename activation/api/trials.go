@@ -82,6 +82,9 @@ func requestTrial(r *http.Request, in NewTrial) error {
 	if err != nil || parsed.Address != asked.Address || len(asked.Address) > trialAddressMax {
 		return web.Invalid("mail", "this is no email address; give one such as maria@example.org")
 	}
+	if err := x.mayContact(); err != nil {
+		return err
+	}
 	select {
 	case x.trialSenders <- struct{}{}:
 		defer func() { <-x.trialSenders }()

@@ -20,6 +20,11 @@ var backupsGroup = group{"backups", "Let the server back itself up, by schedule 
 		}},
 }}
 
+var goLive = verb{
+	use: "go-live", short: "Make a restored copy the real server, which updates hosts and sends emails and webhooks",
+	method: "POST", path: "go-live", asks: func(*request) (string, error) { return backups.GoLiveQuestion, nil },
+}
+
 // printBackups prints the schedule, and then the files.
 func printBackups(w *terminal.Table, answer []byte) error {
 	var list map[string]json.RawMessage

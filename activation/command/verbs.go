@@ -304,6 +304,7 @@ var single = []verb{
 		rows: "messages", columns: []string{"time", "text", "deliveries"}},
 	{use: "test-messages", short: "Send a test to every webhook and to the staff's email address",
 		method: "POST", path: "messages/test"},
+	goLive,
 	{use: "audit", short: "List who changed what, newest first",
 		method: "GET", path: "audit", query: []string{"before", "limit"},
 		rows: "entries", columns: []string{"number", "time", "who", "what", "target"}},

@@ -131,7 +131,7 @@ func (b *bed) restoreHost(backup []byte) {
 	b.must(host.Stop())
 	host.Config.Data = filepath.Join(b.t.TempDir(), "restored")
 	options := storage.Options{Log: b.Log, Now: b.Now()}
-	_, err := storage.Restore(bytes.NewReader(backup), host.Config.Data, false, options, func(string) error { return nil })
+	_, err := storage.Restore(bytes.NewReader(backup), host.Config.Data, false, options, storage.MarkReal)
 	b.must(err)
 	b.must(host.Start())
 }

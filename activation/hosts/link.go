@@ -40,13 +40,13 @@ type Link struct {
 }
 
 // NewLink makes a link with a token in clear. It asks nothing yet.
-func NewLink(h Host, token string) *Link {
+func NewLink(h Host, token string, reach outbound.Reach) *Link {
 	l := &Link{Host: h, token: token}
 	for _, address := range h.URLs {
 		u, err := url.Parse(address)
 		var client *http.Client
 		if err == nil {
-			client, err = outbound.Client(u, &l.Trust, outbound.Reach{})
+			client, err = outbound.Client(u, &l.Trust, reach)
 		}
 		l.clients, l.broken = append(l.clients, client), errors.Join(l.broken, err)
 	}
@@ -65,6 +65,7 @@ func (l *Link) Close() {
 // Pool keeps one link for each stored host.
 type Pool struct {
 	Vault     store.Vault
+	Reach     outbound.Reach
 	Transport http.RoundTripper // replaces the network in a simulation
 
 	mutex sync.Mutex
@@ -73,7 +74,7 @@ type Pool struct {
 
 // NewLink is [NewLink] over the pool's transport. The pool does not keep it.
 func (p *Pool) NewLink(h Host, token string) *Link {
-	l := NewLink(h, token)
+	l := NewLink(h, token, p.Reach)
 	if p.Transport != nil {
 		l.clients = slices.Repeat([]*http.Client{{Transport: p.Transport}}, len(h.URLs))
 	}

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"muster/internal/outbound"
 	"muster/internal/web"
 	"muster/license"
 )
@@ -20,7 +21,7 @@ func linkTo(t *testing.T, nodes ...http.HandlerFunc) *Link {
 		t.Cleanup(server.Close)
 		h.URLs = append(h.URLs, server.URL)
 	}
-	l := NewLink(h, "a token")
+	l := NewLink(h, "a token", outbound.Reach{})
 	t.Cleanup(l.Close)
 	return l
 }

@@ -58,7 +58,7 @@ func (k *Keeper) Run(ctx context.Context) {
 	var running sync.WaitGroup
 	defer running.Wait()
 	var late lateWatch
-	for {
+	for k.awaitRelease(ctx) {
 		links, err := k.hostLinks(ctx)
 		if err == nil && len(links) > 0 {
 			err = k.place(ctx, links)
@@ -80,6 +80,19 @@ func (k *Keeper) Run(ctx context.Context) {
 		case <-time.After(pause):
 		}
 	}
+}
+
+// awaitRelease waits while the server must contact nobody, so that no host counts as away, and no change as failed. It
+// returns false when ctx ends.
+func (k *Keeper) awaitRelease(ctx context.Context) bool {
+	for k.Links.Reach.Hold.Check(ctx) != nil {
+		select {
+		case <-ctx.Done():
+			return false
+		case <-time.After(hostsEvery):
+		}
+	}
+	return true
 }
 
 func (k *Keeper) hostLinks(ctx context.Context) (links []*hosts.Link, err error) {

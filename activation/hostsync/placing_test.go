@@ -11,6 +11,7 @@ import (
 	"muster/activation/signer"
 	"muster/activation/store"
 	"muster/activation/store/storetest"
+	"muster/internal/outbound"
 )
 
 // Of two waiting licenses with 30 items each, the host has one already.
@@ -24,7 +25,7 @@ func TestRoomCountsTheItemsOnTheirWay(t *testing.T) {
 		fmt.Fprint(w, `{"limits": [{"name": "items", "used": 30, "max": 100}]}`)
 	}))
 	defer host.Close()
-	link := hosts.NewLink(hosts.Host{Name: "host", URLs: []string{host.URL}}, "")
+	link := hosts.NewLink(hosts.Host{Name: "host", URLs: []string{host.URL}}, "", outbound.Reach{})
 	must(link.Check(t.Context()))
 	db, err := storetest.Open(t.TempDir())
 	must(err)

@@ -39,6 +39,7 @@ type Outbox struct {
 	log   *slog.Logger
 	due   chan struct{}
 	queue outbound.Queue
+	reach outbound.Reach
 }
 
 // New makes an outbox; the caller sets Letter and MailTried before it tells anything.
@@ -47,6 +48,9 @@ func New(s *store.Store, now func() int64, log *slog.Logger) *Outbox {
 	o.queue.Due, o.queue.Now = o.eachDue, now
 	return o
 }
+
+// SetReach says where and when messages may go. Call it before the first one is sent.
+func (o *Outbox) SetReach(r outbound.Reach) { o.reach, o.queue.Hold = r, r.Hold }
 
 func (o *Outbox) wake() {
 	select {
@@ -164,7 +168,7 @@ func (o *Outbox) attempt(tx *store.Tx, d *store.Row[Delivery]) (outbound.Attempt
 			if hook.URL == "" {
 				return errWebhookLost
 			}
-			return hook.Send(ctx, id, body, time.Unix(0, o.now()), outbound.Reach{})
+			return hook.Send(ctx, id, body, time.Unix(0, o.now()), o.reach)
 		}
 		return a, nil
 	}
@@ -180,7 +184,7 @@ func (o *Outbox) attempt(tx *store.Tx, d *store.Row[Delivery]) (outbound.Attempt
 		if e.License != "" { // else it is for the staff, at all addresses of the settings
 			letter.To = d.V.Mail
 		}
-		a.Send = func(ctx context.Context) error { return sendLetter(ctx, server, letter) }
+		a.Send = func(ctx context.Context) error { return o.sendLetter(ctx, server, letter) }
 	}
 	return a, nil
 }
@@ -263,8 +267,8 @@ type loginError struct {
 func (e *loginError) Unwrap() error { return e.error }
 
 // sendLetter sends a letter. A refused login is a [loginError].
-func sendLetter(ctx context.Context, server *outbound.Mail, letter *outbound.Letter) error {
-	err := server.Send(ctx, letter, outbound.Reach{})
+func (o *Outbox) sendLetter(ctx context.Context, server *outbound.Mail, letter *outbound.Letter) error {
+	err := server.Send(ctx, letter, o.reach)
 	if outbound.IsLogin(err) {
 		return &loginError{err, *server}
 	}
@@ -282,7 +286,7 @@ func (o *Outbox) SendNow(ctx context.Context, letter *outbound.Letter) error {
 		return err
 	}
 	letter.ID, letter.Time = rand.Text()+"@muster-vendor", time.Unix(0, o.now())
-	err = sendLetter(ctx, server, letter)
+	err = o.sendLetter(ctx, server, letter)
 	if refused, ok := errors.AsType[*loginError](err); ok {
 		return errors.Join(err, o.pause(ctx, nil, refused))
 	}

@@ -43,6 +43,7 @@ var settingRoutes = map[string]handler{
 	"GET /" + backupPath:                func(x *pageRequest) error { return x.ShowBackups(&x.api) },
 	"POST /" + backupPath:               func(x *pageRequest) error { return x.BackUpNow(&x.api) },
 	"POST /" + backupPath + "/schedule": func(x *pageRequest) error { return x.SetBackupSchedule(&x.api) },
+	"POST /" + backupPath + "/go-live":  func(x *pageRequest) error { return x.GoLive(&x.api) },
 }
 
 func showSettings(x *pageRequest) error { return x.Show("settings", "Settings", settings.Tabs) }

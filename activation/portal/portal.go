@@ -138,6 +138,7 @@ var deeds = map[string]string{
 	"session.end":        "ended a session of", "token.create": "made the token", "token.revoke": "revoked the token",
 	"signer.unlock": "unlocked the", "signer.limit": "set the limit of the", "server.backup": "made or downloaded a backup of the",
 	"server.backup-schedule": "set the schedule of backups of the",
+	"server.go-live":         "made a restored copy the real",
 	"webhook.set":            "set the webhook", "webhook.remove": "removed the webhook", "mail.set": "set the server for", "mail.remove": "removed the server for",
 	"host.set": "connected the host", "host.change": "closed or opened the host", "host.remove": "removed the host",
 	"logo.set": "set the", "logo.remove": "removed the", "links.set": "set the",

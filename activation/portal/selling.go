@@ -208,8 +208,9 @@ func (x *pageRequest) handOver(data *entitlementPage) error {
 		buyer.Contacts = data.Contacts
 	}
 	data.Code = code
+	mails := server.MailSet && !server.MailRefused && !server.Restored && len(buyer.Contacts) > 0
 	data.Sold = &handOver{
-		Contacts: buyer.Contacts, Mailed: server.MailSet && !server.MailRefused && len(buyer.Contacts) > 0 && data.Standing(x.Now().Unix()).Text != string(api.Ended),
+		Contacts: buyer.Contacts, Mailed: mails && data.Standing(x.Now().Unix()).Text != string(api.Ended),
 		Mail: "mailto:" + strings.Join(buyer.Contacts, ",") + "?subject=" + url.PathEscape("Your license "+data.License) + "&body=" + url.PathEscape(text),
 	}
 	return nil

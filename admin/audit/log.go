@@ -259,6 +259,7 @@ var Deeds = map[string]string{
 	"activation.remove": "ended the contact with the vendor of the license", "statement.send": "sent a usage statement for the license",
 	"statement.fail":         "could not deliver, and will send again, the usage statement for the license",
 	"server.backup-schedule": "set the schedule of backups of the",
+	"server.go-live":         "made a restored copy the real",
 	"server.certificate":     "changed the portal's certificate of the",
 	"server.portal":          "set the remote access to the portal of the",
 	"project.erase":          "erased the names in the project",

@@ -183,6 +183,9 @@ func (k *known) config(back string) *oauth2.Config {
 
 // ask reads what the provider says of itself, once for the same settings.
 func (p *Provider) ask(ctx context.Context, s *Settings) (*known, error) {
+	if err := p.Reach.Hold.Check(ctx); err != nil { // no fault of the provider, so it is not remembered
+		return nil, err
+	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if k := p.known; k == nil || !reflect.DeepEqual(k.settings, *s) || k.fault != nil && time.Since(k.asked) > againAfter {

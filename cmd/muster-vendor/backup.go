@@ -88,13 +88,15 @@ func writeBackup(c *cobra.Command, data, file string) error {
 
 func (p *program) restore() *cobra.Command {
 	var data string
-	how := store.Restoring{Check: api.CheckFiles, Change: api.Restored}
+	how := store.Restoring{Check: api.CheckFiles}
 	c := &cobra.Command{
 		Use:   "restore FILE",
 		Short: "Restore an activation server from a backup, after checking it",
 		Long: `restore checks a backup: its pages, the chains of its logs, and the signature of every license file. If nothing is wrong, it becomes the database of the data directory.
 
-The file secrets.key opens the activation codes, the tokens of hosts, the mail server's password and the webhooks. --replace leaves it in place; copy it into a new directory. The server does not start without it. If it is lost, see "muster-vendor give-up-secrets".`,
+The file secrets.key opens the activation codes, the tokens of hosts, the mail server's password and the webhooks. --replace leaves it in place; copy it into a new directory. The server does not start without it. If it is lost, see "muster-vendor give-up-secrets".
+
+` + cli.RestoreHelp("muster-vendor"),
 		Args: cobra.ExactArgs(1),
 	}
 	c.RunE = p.operation(func(args []string) error {
@@ -116,12 +118,16 @@ func warnOfDataVariable(c *cobra.Command, data string) {
 	}
 }
 
-const copyIsLive = "a started copy uses the real hosts, mail server and webhooks, so its changes reach real buyers; " +
-	"for a drill, start it on a machine without a network"
-
 func restoreBackup(c *cobra.Command, file, data string, how store.Restoring) error {
+	isReal, err := cli.IsRealServer(c)
+	if err != nil {
+		return fmt.Errorf("nothing was restored: %w", err)
+	}
 	progress := terminal.StartProgress(c.ErrOrStderr(), "checking the backup")
-	how.Step = progress.Step
+	how.Step, how.Change = progress.Step, api.RestoredAsCopy
+	if isReal {
+		how.Change = api.Restored
+	}
 	before, err := store.Restore(context.Background(), file, data, how)
 	progress.Stop()
 	if errors.Is(err, inplace.ErrUnfinished) {
@@ -136,12 +142,15 @@ func restoreBackup(c *cobra.Command, file, data string, how store.Restoring) err
 	if err := store.CheckKey(c.Context(), data); err != nil {
 		cli.Warn(c, "the server will not start yet: "+err.Error())
 	}
-	fmt.Fprintln(terminal.Wrapping(c.ErrOrStderr()), "note:", copyIsLive)
+	if !isReal {
+		cli.NoteCopy(c)
+	}
 	start, err := command.Server.Service().Adopt(data)
 	if err != nil {
 		return err
 	}
-	return cli.Print(c, cli.Fields{"data": data, "replaced": before}, "%s: restored from %s\nNext: %s", data, file, start)
+	return cli.Print(c, cli.Fields{"data": data, "replaced": before, "copy": !isReal},
+		"%s: restored from %s\nNext: %s", data, file, start)
 }
 
 const givingUpCosts = "Activation codes keep working, but can't be shown or emailed. " +

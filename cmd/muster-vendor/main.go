@@ -124,7 +124,9 @@ From nothing to a license that a customer can import:
 var helpGroups = []cli.Group{
 	{Title: "First steps", Commands: []string{"keygen", "trial", "draft", "activate", "help"}},
 	{Title: "License files, without a server", Commands: []string{"revise", "inspect", "verify", "device-license", "statement"}},
-	{Title: "Activation server", Commands: []string{"serve", "status", "signer", "backup", "backups", "restore", "give-up-secrets"}},
+	{Title: "Activation server", Commands: []string{
+		"serve", "status", "signer", "backup", "backups", "restore", "go-live", "give-up-secrets",
+	}},
 	{Title: "Sales on the activation server", Commands: []string{"product", "template", "customer", "license", "renew", "undelivered", "host", "logo", "links"}},
 	{Title: "Messages of the activation server", Commands: []string{"mail", "webhook", "messages", "test-messages"}},
 	{Title: "Access to the activation server", Commands: []string{"account", "login-link", "token", "audit"}},

@@ -190,8 +190,8 @@ func TestRestoreNeedsTheKeyForSecrets(t *testing.T) {
 	_ = p.Wait()
 
 	must(t, os.Rename(filepath.Join(dir, "secrets.key"), filepath.Join(restored, "secrets.key")))
-	if said := muster(t, 0, "restore", backup, "--data", restored, "--replace"); strings.Contains(said, "secrets.key") ||
-		!strings.Contains(said, "a started copy uses the real hosts") {
+	said := muster(t, 0, "restore", backup, "--data", restored, "--replace", "--yes")
+	if strings.Contains(said, "secrets.key") {
 		t.Errorf("the restore with the key says: %s", said)
 	}
 	p = startProcess(t, restored)

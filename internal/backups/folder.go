@@ -3,7 +3,8 @@
 // A server names a [Folder], and gives it to a [Keeper]. The settings of the machine name the folder, and this package
 // names the files. So a caller of the API can't choose a path to write, read or delete.
 //
-// room.go bounds the space that backups take, and expiry.go removes those that no newer backup pushes out.
+// room.go bounds the space that backups take, expiry.go removes those that no newer backup pushes out, and restored.go
+// keeps a restored copy from acting as the real server.
 package backups
 
 import (

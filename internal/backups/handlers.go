@@ -16,7 +16,7 @@ import (
 // List is the server's folder of backups.
 type List struct {
 	Status
-	Next      time.Time `json:"next,omitzero"`   // when the next scheduled backup is due; missing without a schedule
+	Next      time.Time `json:"next,omitzero"`   // when the next scheduled backup is due; missing if none is planned
 	Zone      string    `json:"zone"`            // time zone of the schedule, such as Europe/Berlin
 	Folder    string    `json:"folder"`          // path on the server's machine
 	Clustered bool      `json:"clustered"`       // the folder is that of the node that leads
@@ -24,6 +24,8 @@ type List struct {
 	Error     string    `json:"error,omitempty"` // why the folder can't be read
 	// Replaced says that the folder that had the backups is gone. A backup with newFolder=true accepts that.
 	Replaced bool `json:"replaced,omitempty"`
+	// The server is a restored copy. Until POST go-live, it contacts nobody, and writes no backup into backup-dir.
+	Restored bool `json:"restored,omitempty"`
 }
 
 // List answers GET backups.
@@ -35,7 +37,10 @@ func (k *Keeper) List(r *http.Request) (List, error) {
 	now := k.localTime(r.Context())
 	list := List{
 		Status: s.Status, Next: s.next(now).UTC(), Zone: now.Location().String(),
-		Folder: k.Folder.Path, Clustered: k.Clustered,
+		Folder: k.Folder.Path, Clustered: k.Clustered, Restored: s.Restored,
+	}
+	if k.avoidsFolder(&s) {
+		list.Next = time.Time{}
 	}
 	if list.Files, err = k.Folder.List(); err != nil {
 		list.Error = "the folder of backups can't be read: " + err.Error()

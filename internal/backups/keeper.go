@@ -140,7 +140,11 @@ const scheduleName = "schedule"
 
 // BackUpIfDue removes the backups that have to go, and writes the scheduled one.
 func (k *Keeper) BackUpIfDue(ctx context.Context) {
-	k.tidy(ctx)
+	s, err := k.Read(ctx)
+	if err != nil || k.avoidsFolder(&s) {
+		return
+	}
+	k.tidy(ctx, &s)
 	if !k.Server.Leads() {
 		return
 	}
@@ -158,18 +162,14 @@ func (k *Keeper) BackUpIfDue(ctx context.Context) {
 func (k *Keeper) isDue(ctx context.Context) bool {
 	s, err := k.Read(ctx)
 	now := k.localTime(ctx)
-	return err == nil && s.next(now).Equal(now)
+	return err == nil && !k.avoidsFolder(&s) && s.next(now).Equal(now)
 }
 
 // tidy runs on each node. It removes expired backups, and spare ones whose room the server needs by now.
-func (k *Keeper) tidy(ctx context.Context) {
-	s, err := k.Read(ctx)
-	if err != nil {
-		return
-	}
-	err = k.removeExpired(&s)
+func (k *Keeper) tidy(ctx context.Context, s *State) {
+	err := k.removeExpired(s)
 	if err == nil && s.Every != Off && k.Folder.dataDiskIsShort() {
-		err = k.fit(ctx, &s)
+		err = k.fit(ctx, s)
 	}
 	k.Problems.Note(tidyingFails, err)
 }
@@ -209,6 +209,9 @@ func (k *Keeper) write(ctx context.Context, who string, scheduled bool) (File, e
 	s, err := k.Read(ctx)
 	if err != nil {
 		return File{}, err
+	}
+	if k.avoidsFolder(&s) {
+		return File{}, k.refusal()
 	}
 	_, earlier := k.Server.Clocks()
 	_ = k.Folder.Trim(s.Keep, earlier) // Write reports a folder that can't be used

@@ -16,6 +16,8 @@ type State struct {
 	SetBy string `json:"setBy,omitempty"`
 	// Crowded says that the disk had no room for the number of backups that the operator has chosen.
 	Crowded bool `json:"crowded,omitempty"`
+	// Restored says that the data is a restored copy, see restored.go.
+	Restored bool `json:"restored,omitempty"`
 }
 
 // Values of [State.SetBy].
@@ -67,7 +69,11 @@ func (k *Keeper) settle(ctx context.Context) error {
 // Start prepares the state at a server's start. isNew says that this start has created the data directory.
 func (k *Keeper) Start(ctx context.Context, isNew bool) error {
 	if !isNew {
-		return k.settle(ctx)
+		err := k.settle(ctx)
+		if why := k.WhyHeld(); why != "" {
+			k.Log.Warn(why)
+		}
+		return err
 	}
 	return k.edit(ctx, func(s *State) *AuditEntry {
 		s.Created = k.now()

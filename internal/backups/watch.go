@@ -48,6 +48,9 @@ func (k *Keeper) Failures() (list []problems.Lasting) {
 	if s == nil {
 		return nil
 	}
+	if s.Restored {
+		list = append(list, k.restoredProblem())
+	}
 	if s.Failure != nil {
 		list = append(list, problems.Lasting{
 			Kind: problems.Backup, Urgent: true, Page: Page, Text: "the scheduled backup failed", Advice: s.Failure.Error,

@@ -55,11 +55,13 @@ func ConfirmWith(cmd *cobra.Command, question func() (string, error)) error {
 // Agree asks a question, also in a script. Unless the answer is yes, it returns an error that begins with otherwise.
 func Agree(cmd *cobra.Command, question, otherwise string) error {
 	answer, err := Ask(cmd, question+" [y/N] ")
-	if err == nil && !slices.Contains([]string{"y", "yes"}, strings.ToLower(answer)) {
+	if err == nil && !isYes(answer) {
 		err = fmt.Errorf("%s, since the answer was not yes", otherwise)
 	}
 	return err
 }
+
+func isYes(answer string) bool { return slices.Contains([]string{"y", "yes"}, strings.ToLower(answer)) }
 
 // Ask reads a line that a person types.
 func Ask(cmd *cobra.Command, prompt string) (string, error) {

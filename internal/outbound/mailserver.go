@@ -25,7 +25,7 @@ import (
 func (m *Mail) deliver(ctx context.Context, reach Reach, out *mail.Msg) error {
 	login, err := m.login(ctx, reach)
 	if err == nil {
-		err = m.converse(ctx, reach.dialer().DialContext, login, out)
+		err = m.converse(ctx, reach.dial, login, out)
 	}
 	return err
 }

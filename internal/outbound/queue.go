@@ -30,7 +30,8 @@ type Queue struct {
 	// Due calls try for each due message of a receiver, oldest first, until try returns false.
 	Due func(ctx context.Context, receiver string, try func(Attempt) (more bool)) error
 	// Now is the time in unix nanoseconds.
-	Now func() int64
+	Now  func() int64
+	Hold Hold
 
 	busy   sync.Map // receivers whose pass is running
 	paused sync.Map // by Attempt.URL: the end of the pause, unix nanoseconds
@@ -59,9 +60,12 @@ func (q *Queue) Start(ctx context.Context, running *sync.WaitGroup, receivers []
 	}
 }
 
-// Pass tries the due messages of a receiver once, unless a pass for it is running. It returns errors of
-// Due and Note, and that of ctx. An error of Send goes to Note.
+// Pass tries the due messages of a receiver once, unless a pass for it is running or the queue is held. It returns
+// errors of Due and Note, and that of ctx. An error of Send goes to Note.
 func (q *Queue) Pass(ctx context.Context, receiver string) error {
+	if q.Hold.Check(ctx) != nil {
+		return nil
+	}
 	if _, running := q.busy.LoadOrStore(receiver, true); running {
 		return nil
 	}

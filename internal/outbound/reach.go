@@ -1,6 +1,7 @@
 package outbound
 
 import (
+	"context"
 	"crypto/sha256"
 	"crypto/subtle"
 	"crypto/tls"
@@ -26,6 +27,7 @@ import (
 type Reach struct {
 	LinkLocal bool   // they may go there too
 	Flag      string // of the server, that sets LinkLocal; "" for none
+	Hold      Hold
 }
 
 // metadata are addresses of clouds for their own machines, beside link-local ones such
@@ -88,6 +90,14 @@ func (r Reach) fault(field, host string) error {
 	return nil
 }
 
+// dial opens every connection of this package. While it is held, not even a name is looked up.
+func (r Reach) dial(ctx context.Context, network, address string) (net.Conn, error) {
+	if err := r.Hold.Check(ctx); err != nil {
+		return nil, err
+	}
+	return r.dialer().DialContext(ctx, network, address)
+}
+
 // dialer connects to addresses that may be reached. It looks at what names resolved to.
 func (r Reach) dialer() *net.Dialer {
 	return &net.Dialer{Control: func(_, address string, _ syscall.RawConn) error {
@@ -108,7 +118,7 @@ func Client(to *url.URL, trust *Trust, reach Reach) (*http.Client, error) {
 		return nil, err
 	}
 	transport := http.DefaultTransport.(*http.Transport).Clone()
-	transport.DialContext = reach.dialer().DialContext
+	transport.DialContext = reach.dial
 	transport.TLSClientConfig = trust.config("") // the certificate has to name the host that is asked
 	transport.Protocols = new(http.Protocols)
 	transport.Protocols.SetHTTP1(true) // HTTP/2 would keep a dead connection after a time-out

@@ -155,7 +155,11 @@ func (a *Server) open() error {
 	a.URL = scheme + web.Reachable(a.Address)
 	a.remote = newRemotePort(a)
 	a.server.Problems.Watch(a.remote.problems)
-	a.API = admin.New(a.apiConfig(token))
+	config := a.apiConfig(token)
+	if config.Restore, err = a.pendingRestore(); err != nil {
+		return err
+	}
+	a.API = admin.New(config)
 	a.API.Metrics.MustRegister(metrics.NewRuntimeCollector(a.runtimeSource()), metrics.LimitsCollector(a.limits))
 	ctx, cancel := context.WithCancel(context.Background())
 	a.endLoops = cancel
@@ -183,6 +187,15 @@ func (a *Server) open() error {
 	a.MetricsURL = scheme + web.Reachable(l.Addr().String())
 	a.serve(l, secure, healthHandler(handler), parts.MetricsConnectionsMax)
 	return nil
+}
+
+// pendingRestore is nil unless a restore has left its mark in the data directory.
+func (a *Server) pendingRestore() (*admin.PendingRestore, error) {
+	mark, err := a.server.Dir.RestoreMark()
+	if mark == storage.NotRestored {
+		return nil, err
+	}
+	return &admin.PendingRestore{Copy: mark == storage.RestoredCopy, Stored: a.server.Dir.RemoveRestoreMark}, nil
 }
 
 func (a *Server) apiConfig(token string) admin.Config {

@@ -197,6 +197,9 @@ func (r *Replica) tellLeft(ctx context.Context) {
 	if r.replacedBy.Load() != nil {
 		left = nil
 	}
+	if len(left) > 0 && r.Admin != nil && r.Admin.Hold(ctx) != nil { // they are the real nodes of a restored copy
+		left = nil
+	}
 	told, running := map[cluster.Key]bool{}, []string{}
 	for i, o := range r.tellReplaced(ctx, r.self(), left) {
 		switch o {

@@ -85,6 +85,9 @@ func (r *Replica) maintainLeader(ctx context.Context, ask bool) error {
 	if ask {
 		r.giveWayIfMisplaced()
 	}
+	if err := r.startBackups(ctx); err != nil { // before another node can lead, which has to know of a restored copy
+		return err
+	}
 	err := r.promote()
 	copied := len(r.copies.at(r.server.Now())) > 0 // a node that has replaced its copy needs help to vote again
 	if err == nil && (ask || copied || len(r.withoutDevices()) > 0) {
@@ -97,6 +100,15 @@ func (r *Replica) maintainLeader(ctx context.Context, ask bool) error {
 		r.tellLeft(ctx)
 		err = errors.Join(r.recordEpoch(ctx), r.recordRestores(ctx))
 	}
+	return err
+}
+
+func (r *Replica) startBackups(ctx context.Context) error {
+	if r.backupsStarted || r.Admin == nil {
+		return nil
+	}
+	err := r.Admin.StartBackups(ctx, false)
+	r.backupsStarted = err == nil
 	return err
 }
 

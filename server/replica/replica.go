@@ -62,8 +62,9 @@ type Replica struct {
 	outdated   atomic.Bool  // this node does not vote
 
 	// Written by maintain.
-	restoresNoted bool
-	leftRunning   atomic.Pointer[[]string] // addresses of nodes that this one went on without, and that don't believe it
+	restoresNoted  bool
+	backupsStarted bool
+	leftRunning    atomic.Pointer[[]string] // addresses of nodes that this one went on without, and that don't believe it
 
 	// Written by the connections of other nodes.
 	leftNodeSeen   chan struct{} // wakes maintain: a node has connected that this one went on without

@@ -6,6 +6,7 @@ import (
 	"io"
 	"io/fs"
 	"log/slog"
+	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -43,6 +44,7 @@ func restoreCommand() *cobra.Command {
 			return restore(cmd, args[0], identity, path, replace, opt)
 		},
 	}
+	cmd.Long = cmd.Short + ".\n\n" + cli.RestoreHelp("muster")
 	o.flags(cmd)
 	cmd.Flags().StringVar(&data, "data", server.DataDefault, "data directory to create (MUSTER_DATA)")
 	cmd.Flags().StringVar(&identity, "identity", "", "file with the age identity that opens the backup (default: the command asks for a passphrase)")
@@ -71,13 +73,19 @@ func restore(cmd *cobra.Command, file, identity, data string, replace bool, opt 
 	if err != nil {
 		return fmt.Errorf("nothing was restored: %s: %w", file, err)
 	}
+	isReal, err := cli.IsRealServer(cmd)
+	if err != nil {
+		return fmt.Errorf("nothing was restored: %w", err)
+	}
 	backup := &unpacking{from: plain, size: size, progress: terminal.StartProgress(cmd.ErrOrStderr(), "unpacking")}
 	defer backup.progress.Stop()
-	result := restored{Data: data}
+	result := restored{Data: data, Copy: !isReal}
 	result.Replaced, err = storage.Restore(backup, data, replace, opt, func(unpacked string) (err error) {
 		backup.progress.Stop()
-		result.Check, err = verify(cmd, unpacked, opt)
-		return err
+		if result.Check, err = verify(cmd, unpacked, opt); err != nil || !isReal {
+			return err
+		}
+		return storage.MarkReal(unpacked)
 	})
 	if errors.Is(err, storage.ErrLocked) || errors.Is(err, inplace.ErrUnfinished) {
 		return err
@@ -111,6 +119,7 @@ type restored struct {
 	Data     string    `json:"data"`
 	Replaced string    `json:"replaced,omitempty"` // where the former content is
 	Cluster  bool      `json:"cluster"`
+	Copy     bool      `json:"copy"` // it contacts nobody until "muster go-live"
 	Check    *findings `json:"check"`
 }
 
@@ -122,6 +131,9 @@ func (r restored) finish(cmd *cobra.Command, file string) error {
 	start, err := program.Service().Adopt(r.Data)
 	if err != nil {
 		return err
+	}
+	if r.Copy {
+		cli.NoteCopy(cmd)
 	}
 	r.Cluster = storage.IsReplicated(r.Data)
 	if r.Cluster {
@@ -158,6 +170,20 @@ func backupFolders(before string) (folders []string) {
 		}
 	}
 	return slices.Compact(folders)
+}
+
+func (a *connection) goLiveCommand() *cobra.Command {
+	cmd := a.command("go-live", "Make a restored copy the real server, which contacts vendors and sends alerts",
+		cobra.NoArgs, func(s *session, _ []string) error {
+			if err := cli.Confirm(s.cmd, backups.GoLiveQuestion); err != nil {
+				return err
+			}
+			if err := s.call(http.MethodPost, remote.Path("go-live"), nil, nil); err != nil {
+				return err
+			}
+			return s.done("this is the real server: it contacts vendors, and sends alerts")
+		})
+	return cli.Asks(cmd, "first")
 }
 
 // recoverCommand lets a server begin again whose journal is lost. It needs no server.

@@ -139,7 +139,7 @@ var helpGroups = []cli.Group{
 	{Title: "Portal and access", Commands: []string{
 		"portal", "login-link", "account", "reset-admin", "sign-on", "session", "token", "audit",
 	}},
-	{Title: "Backup and repair", Commands: []string{"backup", "backups", "restore", "verify", "recover"}},
+	{Title: "Backup and repair", Commands: []string{"backup", "backups", "restore", "go-live", "verify", "recover"}},
 	{Title: "The server's machine", Commands: []string{"service", "cluster", "certificate", "clock"}},
 	{Title: "This program", Commands: []string{"help", "version", "completion"}},
 }

@@ -113,7 +113,7 @@ var notInRounds = map[string][]string{
 	},
 	"they store the same objects as one of the functions": {
 		"POST /alerts/test", "POST /setup", "POST /vendor-keys", "POST /passkeys", "POST /session/passkey",
-		"POST /sign-on/finish",
+		"POST /sign-on/finish", "POST /go-live",
 	},
 	"they remove what one of the functions stores": {
 		"DELETE /accounts/{}", "DELETE /activations/{}", "DELETE /alerts/mail", "DELETE /alerts/webhook",

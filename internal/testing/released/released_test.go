@@ -74,7 +74,7 @@ func restored(t *testing.T, release, file string) *server {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p.must(t, dir, "muster", "restore", backup, "--data", started.DataDir(), "--vendor-key", started.VendorKey())
+	p.must(t, dir, "muster", "restore", backup, "--data", started.DataDir(), "--vendor-key", started.VendorKey(), "--yes")
 	if strings.HasPrefix(file, "cluster") {
 		at := freeport.Must(t)
 		p.must(t, dir, "muster", "cluster", "recover", "--name", "a", "--address", at, "--listen", at, "--data", started.DataDir())

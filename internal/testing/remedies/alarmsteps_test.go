@@ -141,7 +141,7 @@ func shownEverywhere(kind problems.Kind) step {
 		wantWords(s.t, warnings, p.Advice)
 		first, _, _ := strings.Cut(p.Advice, ". ")
 		wantWords(s.t, s.home(), first[1:]) // it begins with a capital letter there
-		if kind != problems.Alerts {
+		if kind != problems.Alerts && kind != problems.Restored {
 			s.take("the alert", all(muster("alerts check"), shows("alerts show --json", `(rule|subject)":.?"`+string(kind))))
 		}
 		return errors.New(p.String())

@@ -65,11 +65,15 @@ var problemRows = []row{{
 	manual: remedies{"free space": freeSpace(1 << 41)},
 }, {
 	name: "discarded data", problem: problems.DataDirectory, alarm: "MusterProblem", says: "uses the discarded data",
-	given: all(restoreIntoFolder, reboot),
+	given: all(restoreInto("restored", "--yes"), reboot),
 	advice: remedies{
 		"set data":              restartServer(func(c *server.Config) { c.Data = filepath.Join(c.Data, "restored") }),
 		"move that folder away": func(s *scene) error { return os.RemoveAll(s.dataFile("restored")) },
 	},
+}, {
+	name: "restored copy", problem: problems.Restored, alarm: "MusterProblem",
+	given:  all(restoreInto("copy"), restartServer(func(c *server.Config) { c.Data = filepath.Join(c.Data, "copy") })),
+	advice: remedies{"muster go-live": muster("go-live --yes")},
 }, {
 	name: "little memory", problem: problems.Memory, alarm: "MusterProblem", says: "needs 210 MiB of the 256 MiB",
 	given: all(memoryLimit(256<<20), reboot), advice: remedies{"raise that memory limit": memoryLimit(512 << 20)},
@@ -187,15 +191,18 @@ func webhook(status int) step {
 
 func (s *scene) dataFile(name string) string { return filepath.Join(s.server.Config.Data, name) }
 
-// restoreIntoFolder restores as the manual of 1.1.0 did for a volume.
-func restoreIntoFolder(s *scene) error {
-	s.names["BACKUP"] = filepath.Join(s.t.TempDir(), "backup")
-	s.must(muster("backup BACKUP")(s))
-	var said strings.Builder
-	if program.Run(s.t.Context(), []string{"restore", s.names["BACKUP"], "--data", s.dataFile("restored")}, &said, &said) != program.ExitOK {
-		return errors.New(said.String())
+// restoreInto restores into a folder of the data directory, as the manual of 1.1.0 did for a volume.
+func restoreInto(folder string, flags ...string) step {
+	return func(s *scene) error {
+		s.names["BACKUP"] = filepath.Join(s.t.TempDir(), "backup")
+		s.must(muster("backup BACKUP")(s))
+		var said strings.Builder
+		args := append([]string{"restore", s.names["BACKUP"], "--data", s.dataFile(folder)}, flags...)
+		if program.Run(s.t.Context(), args, &said, &said) != program.ExitOK {
+			return errors.New(said.String())
+		}
+		return nil
 	}
-	return nil
 }
 
 func memoryLimit(limit uint64) step {

@@ -14,7 +14,7 @@ var (
 	newDisk    = all(stopService, sudo("mount -t tmpfs -o mode=755 tmpfs /var/lib/muster"))
 	linkedData = all(moveData, stopService, sudo("mv /srv/muster /srv/disk; ln -s disk /srv/muster"), startService)
 	// restoreInside is how the manual of 1.1.0 restored onto a mounted disk.
-	restoreInside = all(stopService, sudo("muster restore "+tuesday+" --data "+data+"restored"))
+	restoreInside = all(stopService, sudo("muster restore "+tuesday+" --data "+data+"restored --yes"))
 	restoreMoved  = asPrinted("operate/backup", "## Restore\n", "/var/lib/muster", "/srv/muster")
 )
 

@@ -11,6 +11,9 @@ import (
 // backupPage is the schedule of backups, and those in the server's folder [OPS-5].
 type backupPage struct{ backups.List }
 
+// GoLiveQuestion is the one that the command asks.
+func (backupPage) GoLiveQuestion() string { return backups.GoLiveQuestion }
+
 // Size is that of a file.
 func (backupPage) Size(bytes int64) string {
 	if bytes < 1e6 {
@@ -37,6 +40,16 @@ func (x *Request) BackUpNow(api *API) error {
 			return err
 		}
 		return x.Done(backups.Page, "The backup is in the server’s folder.")
+	})
+}
+
+// GoLive takes the form that makes a restored copy the real server.
+func (x *Request) GoLive(api *API) error {
+	return x.Submit("backup", func() error { return x.ShowBackups(api) }, func() error {
+		if err := api.Change(http.MethodPost, "go-live", nil, nil); err != nil {
+			return err
+		}
+		return x.Done(backups.Page, "This is the real server now.")
 	})
 }
 

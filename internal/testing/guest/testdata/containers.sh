@@ -253,7 +253,7 @@ upgrade_released() {
 go_back() {
   cd released
   says 'name /data with' refused docker run --rm -v muster:/data -e MUSTER_DATA=/data/restored muster
-  docker run --rm -v muster:/data muster restore /data/before-restore/1/restored/format-8.backup --replace
+  docker run --rm -v muster:/data muster restore /data/before-restore/1/restored/format-8.backup --replace --yes
   docker tag muster muster:today && docker tag muster:1.1.0 muster
   docker create --name muster muster
   start_released

@@ -1,6 +1,7 @@
 """What the page promises, with packages and with Compose."""
 
 import http.client
+import json
 import re
 import ssl
 import time
@@ -105,4 +106,5 @@ def test_flood_of_trials(shop):
 
 def test_both_servers_back_themselves_up(shop):
     for program in ("muster", "muster-vendor"):
-        eventually(lambda program=program: shop.run(f"{program} backups list --json | grep '\"scheduled\": true'"))
+        schedule = json.loads(shop.run(f"{program} backups list --json"))
+        assert schedule["every"] == "daily" and schedule["next"], schedule
