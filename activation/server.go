@@ -59,6 +59,7 @@ type Server struct {
 	Fingerprint string // SHA-256 of the certificate; "" without TLS
 
 	config   Config
+	isNew    bool // it had no signing key before this start; earlier starts may have failed for lack of one
 	store    *store.Store
 	api      *api.Server
 	notices  *notices.Log
@@ -112,7 +113,7 @@ func (s *Server) open() (err error) {
 		Backups: folder, Hosts: s.config.names(), ProxiedFrom: s.config.ProxiedFrom, LocalToken: token, SetupCode: s.setupCode,
 		SetupDone: func() error { return os.Remove(s.path(SetupFile)) }, Now: s.now, Log: s.config.Log, Problems: &s.problems,
 	})
-	if err := s.api.StartBackups(context.Background(), fresh); err != nil {
+	if err := s.api.StartBackups(context.Background(), s.isNew); err != nil {
 		return err
 	}
 	if err := s.listen(); err != nil {
@@ -205,6 +206,7 @@ func (s *Server) openKey(into *signer.Signer) error {
 	if err != nil && !none {
 		return err
 	}
+	s.isNew = none
 	key := c.SigningKey
 	if key == nil && c.Token != nil && none {
 		if key, err = signer.OpenToken(*c.Token, c.Passphrase); err != nil {

@@ -14,7 +14,7 @@ var backupsGroup = group{"backups", "Let the server back itself up, by schedule 
 	{use: "now", short: "Write a backup into the server's folder",
 		method: "POST", path: "backups", wait: backups.TimeMax, toggle: &field{"new-folder", "newFolder", truth,
 			"use the folder from now on, although it is not the one that had the earlier backups"}},
-	{use: "schedule off|daily|weekly", short: "Set how often the server backs itself up, at 04:00 UTC; the default is daily",
+	{use: "schedule off|daily|weekly", short: "Set how often the server backs itself up, at 04:00 UTC",
 		method: "PUT", path: "backup-schedule", argument: "every", fields: []field{
 			{"keep", "keep", number, "how many backups stay in the folder at most (default: unchanged, at first 7)"},
 		}},

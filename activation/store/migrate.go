@@ -108,8 +108,8 @@ func formerPath(dir string, format int) string {
 // upgradeRoom is for the backup, and for a migration that writes every page to the log, in bytes.
 func upgradeRoom(dir string) uint64 { return 2 * Size(dir) }
 
-// keepFormer copies a database in its format. It does not check the copy: a fault that the older program lived with, such
-// as an altered audit log, must not block every upgrade. The caller has the lock of the directory.
+// keepFormer copies a database in its format. It does not check the copy: a fault that the older program lived with,
+// such as an altered audit log, must not block every upgrade. The caller has the lock of the directory.
 func keepFormer(db *sql.DB, dir string, format int) (backup string, err error) {
 	backup = formerPath(dir, format)
 	fresh := backup + files.BesideSuffix

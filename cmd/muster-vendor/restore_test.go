@@ -10,8 +10,10 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"muster/activation/api"
+	"muster/internal/backups"
 	"muster/internal/testing/traces"
 )
 
@@ -198,5 +200,17 @@ func TestRestoreNeedsTheKeyForSecrets(t *testing.T) {
 	must(t, p.send(p.staff, p.token, "POST", "messages/test", "", "", nil))
 	if !<-arrived || strings.Contains(muster(t, 0, "status", "--data", restored), "secrets.key") {
 		t.Error("the key has not brought the webhook and the password back")
+	}
+}
+
+// The first start has failed, as it does when the company's name is missing.
+func TestNewServerWaitsWithItsFirstBackup(t *testing.T) { // [OPS-9]
+	dir, began := filepath.Join(t.TempDir(), "data"), time.Now()
+	muster(t, 1, "serve", "--data", dir)
+	p := startProcess(t, dir)
+	var list backups.List
+	must(t, p.send(p.staff, p.token, "GET", "backups", "", "", &list))
+	if list.Every != backups.Daily || len(list.Files) > 0 || list.Next.Before(began.Add(59*time.Minute)) {
+		t.Errorf("got %+v, want a daily schedule that waits", list)
 	}
 }

@@ -25,8 +25,8 @@ func RemoveOfUpgrades(data string) (err error) {
 	return err
 }
 
-// expiredBefore is the time before which such a backup has expired. With a schedule, the last good backup stays. Without
-// one, the backups of upgrades stay as long as daily backups would.
+// expiredBefore is the time before which such a backup has expired. With a schedule, the last good backup stays.
+// Without one, the backups of upgrades stay as long as daily backups would.
 func (k *Keeper) expiredBefore(s *State) time.Time {
 	_, earlier := k.Server.Clocks()
 	before := earlier.Add(-time.Duration(s.Keep) * max(s.Interval(), day))

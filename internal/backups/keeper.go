@@ -149,7 +149,8 @@ func (k *Keeper) BackUpIfDue(ctx context.Context) {
 		return
 	}
 	k.started.Do(k.prepareFolder)
-	_ = k.settle(ctx)                          // for a cluster, whose nodes start without a leader; the next call tries again
+	// An older leader may have stored its default since the start. After an error, the next call tries again.
+	_ = k.settle(ctx)
 	if !k.isDue(ctx) || !k.writing.TryLock() { // in this order, since the lock refuses backups on request
 		return
 	}

@@ -40,7 +40,8 @@ func newSite(t *testing.T) *site {
 		s.leastFree = min(s.leastFree, free)
 		return diskspace.Space{Free: free, Total: s.total}, nil
 	}
-	s.Keeper = &Keeper{Config: Config{Server: s, Folder: folder, Log: slog.New(slog.DiscardHandler), Problems: &problems.Board{}}}
+	log := slog.New(slog.DiscardHandler)
+	s.Keeper = &Keeper{Config: Config{Server: s, Folder: folder, Log: log, Problems: &problems.Board{}}}
 	return s
 }
 

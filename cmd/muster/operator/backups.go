@@ -39,7 +39,8 @@ func (a *connection) backupsCommands() *cobra.Command {
 	schedule.Long = `schedule makes the server back itself up at 04:00 in its time zone, each day or each Sunday.
 The default is daily. If no scheduled backup was made yet, this command causes one within a minute.
 "muster serve --backup-dir" names the folder.`
-	schedule.Flags().IntVar(&in.Keep, "keep", 0, "how many backups stay in the folder at most (default: unchanged, at first 7)")
+	schedule.Flags().IntVar(&in.Keep, "keep", 0,
+		"how many backups stay in the folder at most (default: unchanged, at first 7)")
 	return cli.Parent("backups", "Let the server back itself up, by schedule or now", list, now, schedule)
 }
 

@@ -70,8 +70,9 @@ var startRows = []row{{
 	given: sudo("mv " + data + " /srv/; mkdir " + data + "; mount -t tmpfs -o size=600m tmpfs " + data +
 		"; cp -a /srv/muster/. " + data + "; sed -i s/12/8/ " + data + "FORMAT; fallocate -l 500m " + data + "filler"),
 	advice: remedies{
-		"free space":                  sudo("rm " + data + "filler"),
-		"set upgrade-backup to false": all(setting("upgrade-backup: false"), startService, sudo("rm "+data+"filler"), stopService),
+		"free space": sudo("rm " + data + "filler"),
+		"set upgrade-backup to false": all(setting("upgrade-backup: false"), startService,
+			sudo("rm "+data+"filler"), stopService),
 	},
 }, {
 	name: "lost identity", start: "restore it from a backup",
