@@ -16,6 +16,7 @@ import (
 // useEverything uses every charge way, term and function. The ids of its licenses begin with id.
 func (u *upgrade) useEverything(node int, id string) {
 	u.t.Helper()
+	u.keepWayBack()
 	for since := license.Release2; since <= license.Today; since++ {
 		if since > license.Release2 && newerTerms[since] == nil {
 			continue

@@ -132,13 +132,23 @@ func (u *upgrade) goesBack(older programs) {
 	if !strings.Contains(log.String(), "start the version that wrote it") {
 		u.t.Errorf("the older program ends with %q, want it to name the newer format", log.String())
 	}
-	backups, err := filepath.Glob(filepath.Join(s.DataDir(), "format-*.backup"))
+	u.keepWayBack()
+	backups, err := filepath.Glob(filepath.Join(s.Dir, "format-*.backup"))
 	if len(backups) != 1 {
 		u.t.Fatalf("the upgrade has left the backups %v, %v; want one", backups, err)
 	}
 	said := older.must(u.t, u.t.TempDir(), "muster", "restore", backups[0], "--data", "back", "--vendor-key", s.VendorKey())
 	if !strings.Contains(said, "100001/seats") {
 		u.t.Errorf("the older program restores\n%s\nwant the license from before the upgrade", said)
+	}
+}
+
+// keepWayBack copies the first node's backup of the upgrade out of its data directory, where an erasure deletes it.
+func (u *upgrade) keepWayBack() {
+	s := u.Servers[0]
+	backups, _ := filepath.Glob(filepath.Join(s.DataDir(), "format-*.backup")) // the pattern is valid
+	for _, backup := range backups {
+		write(u.t, filepath.Join(s.Dir, filepath.Base(backup)), read(u.t, backup))
 	}
 }
 

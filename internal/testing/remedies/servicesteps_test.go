@@ -158,7 +158,7 @@ func nightlyBackup(s *scene) error {
 func countsOn(before int) step {
 	restored := `cd $(mktemp -d); muster restore /backups/muster-2*`
 	return all(use, eventually(all(nightlyBackup, prints(restored, fmt.Sprintf(`1001/app +\d+ +%d `, before+1)))),
-		asPrinted("operate/backup", "Back up while the server runs"))
+		asPrinted("operate/backup", "The server backs itself up"))
 }
 
 func setting(line string) step { return sudo("echo '" + line + "' >>/etc/muster/muster.yaml") }
