@@ -150,15 +150,14 @@ func TestStreamOfDeletions(t *testing.T) {
 	for name, nodes := range map[string]int{"server": 1, "cluster": 3} {
 		t.Run(name, func(t *testing.T) {
 			s, most := newSmallSite(t, nodes), int64(0)
-			pace := time.Tick(time.Second / 10)
+			began := time.Now()
 			retire := func() {
-				<-pace
+				time.Sleep(time.Until(began.Add(time.Duration(s.removed) * time.Second / 10)))
 				s.retireDevice()
 				for _, node := range s.servers {
 					most = max(most, volumeBytes-s.free(node))
 				}
 			}
-			began := time.Now()
 			for time.Since(began) < *deletionTime {
 				retire()
 			}
