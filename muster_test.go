@@ -21,8 +21,8 @@ func TestApplicationIsNoLarger(t *testing.T) {
 	}
 	direct := strings.NewReplacer(`"muster"`, `muster "muster/client/spool"`).Replace(string(source))
 	got, want := build(t, string(source)), build(t, direct)
-	const page = 4096 // the linker rounds each segment up
-	if len(got) > len(want)+page {
+	const rounding = 3 * 4096 // the linker rounds each of three segments up to a page
+	if len(got) > len(want)+rounding {
 		t.Errorf("the application has %d bytes, want at most the %d that it has with client/spool", len(got), len(want))
 	}
 	if bytes.Contains(got, muster.Changelog[:200]) {
