@@ -14,7 +14,10 @@ import (
 func TestHoldOpensNoConnection(t *testing.T) { // [OPS-8]
 	var connections atomic.Int32
 	other := httptest.NewUnstartedServer(http.NotFoundHandler())
-	other.Config.ConnState = func(net.Conn, http.ConnState) { connections.Add(1) }
+	other.Config.ConnState = func(c net.Conn, _ http.ConnState) {
+		connections.Add(1)
+		c.Close() // a mail would wait for a greeting
+	}
 	other.Start()
 	defer other.Close()
 	held := errors.New("held")
