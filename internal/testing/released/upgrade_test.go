@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -15,6 +16,7 @@ import (
 	"muster/bench"
 	"muster/client"
 	"muster/internal/testing/proof"
+	"muster/license"
 )
 
 // upgradeDevices are under load while servers are upgraded: half of them have seats, and the others scan.
@@ -85,7 +87,7 @@ func TestUpgradeOfServer(t *testing.T) {
 				t.Fatal(err)
 			}
 			run()
-			staysOpen(ctx, t, s)
+			keepsPasswords(ctx, t, s, !old || from.release >= license.Release8)
 			if old {
 				u := newUpgrade(ctx, t, &bench.Cluster{Servers: []*bench.Server{s}})
 				u.useEverything(0, "300")
@@ -95,13 +97,13 @@ func TestUpgradeOfServer(t *testing.T) {
 	}
 }
 
-// staysOpen checks that an upgrade changes no license key, and that new projects still have no password. [PRJ-8]
-func staysOpen(ctx context.Context, t *testing.T, s *bench.Server) {
+// keepsPasswords checks that an upgrade changes no license key, nor whether new projects get a password. [PRJ-8]
+func keepsPasswords(ctx context.Context, t *testing.T, s *bench.Server, want bool) {
 	if d, err := client.Check(ctx, client.CheckOptions{LicenseKey: s.Key}); err != nil || !d.OK {
 		t.Errorf("the check of the earlier key: %v\n%v", err, d)
 	}
 	made, err := s.Send(ctx, "POST", "/api/v1/projects", "application/json", []byte(`{"name": "After the upgrade"}`))
-	if err != nil || !bytes.Contains(made, []byte(`"passwordSet": false`)) {
+	if err != nil || !bytes.Contains(made, fmt.Appendf(nil, `"passwordSet": %t`, want)) {
 		t.Errorf("a new project: %v\n%s", err, made)
 	}
 }
