@@ -179,6 +179,10 @@ var startFaults = map[string][]struct {
 		overwrite("thesis.txt", "")(t, nil, dir)
 		return []string{"--data", dir}
 	}, program.ExitFailed}},
+	"the upgrade's backup failed": {{func(t *testing.T, w *world, data string) []string {
+		overwrite("FORMAT", "muster data directory, format 8\n")(t, w, data)
+		return []string{"--disk-floor", "1000000000000000000"}
+	}, program.ExitFailed}},
 	"start the version that wrote it":          {{overwrite("FORMAT", "muster data directory, format 99\n"), program.ExitFailed}},
 	"and not which node it is":                 {{overwrite("FORMAT", "muster data directory, format 7\n"), program.ExitFailed}},
 	"journal damaged":                          {{cut, program.ExitFailed}},
