@@ -23,6 +23,9 @@ type question struct {
 // consent are the commands that a script can't run without --yes, so they ask wherever there is a terminal.
 var consent = []string{"muster device count-use", "muster device-license issue"}
 
+// inCluster are the commands that only a running cluster makes ask. The end-to-end tests check their questions.
+var inCluster = []string{"muster cluster import"}
+
 // questions are in an order in which scripts can run them all.
 var questions = []question{
 	{"Stop counting by device?", "muster device count-use", "off", "stored use of all devices"},
@@ -138,7 +141,7 @@ func TestEachConfirmationOfAPortalHasAQuestion(t *testing.T) { // [ACT-6]
 func TestPeopleAreAskedAndScriptsAreNot(t *testing.T) { // [ACT-6] [ACT-7]
 	d := newDesk(t)
 	for command, help := range d.helpPages("muster", "muster-vendor", "muster-bench") {
-		listed := slices.ContainsFunc(questions, func(q question) bool { return q.command == command })
+		listed := slices.Contains(inCluster, command) || slices.ContainsFunc(questions, func(q question) bool { return q.command == command })
 		if declared := strings.Contains(help, "At a prompt, it asks"); declared != listed {
 			t.Errorf("%s: its help declares a question: %v; it is in questions: %v", command, declared, listed)
 		}
