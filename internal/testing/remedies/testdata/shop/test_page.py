@@ -7,7 +7,7 @@ import ssl
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from conftest import AUTHORITY, commands, eventually
+from conftest import AUTHORITY, commands
 from standin import day
 
 
