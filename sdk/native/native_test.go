@@ -68,7 +68,12 @@ func TestTimeOut(t *testing.T) {
 	o := reader(t, s)
 	o.LicenseKey = key.String()
 	id, c := open(t, o)
-	c.Start() // has its turn for ten seconds
+	c.Start()
+	conn, err := silent.Accept() // from here on, the background has its turn for ten seconds
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
 	want(t, c.CheckIn(50*time.Millisecond), native.Unreachable)
 	want(t, c.Send(time.Millisecond), native.Unreachable)
 	want(t, c.Send(-time.Millisecond), native.BadTimeout)
