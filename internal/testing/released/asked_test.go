@@ -121,7 +121,11 @@ func misses(was, is any, at string, values bool) (list []string) {
 		case values && len(is) != len(was):
 			return []string{fmt.Sprintf("%s has %d entries, it had %d", at, len(is), len(was))}
 		}
-		for i := range min(len(was), len(is)) {
+		both := min(len(was), len(is))
+		if strings.HasSuffix(at, ".entries") { // a log has its newest entries first, and a server adds some by itself
+			was, is = was[len(was)-both:], is[len(is)-both:]
+		}
+		for i := range both {
 			list = append(list, misses(was[i], is[i], fmt.Sprintf("%s[%d]", at, i), values)...)
 		}
 	default:
