@@ -229,10 +229,13 @@ func (a *Admin) RunAlerts(ctx context.Context) { a.alerting.run(ctx) }
 // RunUpdates asks the vendors of licenses that were activated by code for newer revisions, until ctx ends.
 func (a *Admin) RunUpdates(ctx context.Context) { a.activations.run(ctx) }
 
+// StoreRestore moves a pending restore into the state, where the other nodes of a cluster find it.
+func (a *Admin) StoreRestore(ctx context.Context) error { return a.backups.storeRestore(ctx) }
+
 // StartBackups stores a pending restore, and prepares the schedule. It is for a single server, or the node that leads.
 // isNew says that this start has created the data directory.
 func (a *Admin) StartBackups(ctx context.Context, isNew bool) error {
-	return errors.Join(a.backups.storeRestore(ctx), a.backups.keeper.Start(ctx, isNew))
+	return errors.Join(a.StoreRestore(ctx), a.backups.keeper.Start(ctx, isNew))
 }
 
 // Hold returns an error while this server must contact nobody, see [outbound.Hold].

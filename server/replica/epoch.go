@@ -193,8 +193,10 @@ func (r *Replica) tellOne(ctx context.Context, peer cluster.Peer, body []byte) o
 
 // tellLeft tells the nodes that this one went on without.
 func (r *Replica) tellLeft(ctx context.Context) {
-	left := r.members.Load().Left
-	if r.replacedBy.Load() != nil {
+	members := r.members.Load()
+	left := members.Left
+	// A state from before this node joined may not say yet that it is a restored copy.
+	if _, joined := members.Peer(r.file.ID); !joined || r.replacedBy.Load() != nil {
 		left = nil
 	}
 	if len(left) > 0 && r.Admin != nil && r.Admin.Hold(ctx) != nil { // they are the real nodes of a restored copy

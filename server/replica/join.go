@@ -171,6 +171,9 @@ func (r *Replica) admit(ask joinAsk, key cluster.Key) (a joinAnswer, err error) 
 	if err := r.mayJoin(ask); err != nil {
 		return a, err
 	}
+	if err := r.shareRestores(); err != nil {
+		return a, err
+	}
 	err = r.change(r.edit, func(m *cluster.Members, now time.Time) (change []byte, err error) {
 		if err := m.Accept(ask.Secret, now); err != nil {
 			return nil, err
@@ -187,6 +190,17 @@ func (r *Replica) admit(ask joinAsk, key cluster.Key) (a joinAnswer, err error) 
 	}
 	r.server.Log.Info("a node has joined the cluster", "node", ask.Name, "address", ask.Address)
 	return a, err
+}
+
+// shareRestores moves into the state what only this node's directory says about restores. A new node needs it from its
+// start: it may lead soon, and as part of a restored copy it must contact nobody [OPS-8].
+func (r *Replica) shareRestores() error {
+	if r.Admin == nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(r.quit, joinTime)
+	defer cancel()
+	return errors.Join(r.Admin.StoreRestore(ctx), r.Admin.RecordRestores(ctx, r.server.Restores()))
 }
 
 // leader is the node that leads, as far as this one knows.

@@ -85,7 +85,7 @@ func (r *Replica) maintainLeader(ctx context.Context, ask bool) error {
 	if ask {
 		r.giveWayIfMisplaced()
 	}
-	if err := r.startBackups(ctx); err != nil { // before another node can lead, which has to know of a restored copy
+	if err := r.startBackups(ctx); err != nil {
 		return err
 	}
 	err := r.promote()

@@ -135,6 +135,9 @@ func TestRestoredCopyOfACluster(t *testing.T) { // [OPS-8]
 		if err := c.Join(ctx); err != nil {
 			t.Fatal(err)
 		}
+		if _, err := os.Stat(filepath.Join(data, "restored-as")); err == nil {
+			t.Fatal("a node has joined, and only the first one knows of the restore")
+		}
 	}
 	isCopy := func(node int) bool {
 		return strings.Contains(runMuster(t, "status", "--data", c.Servers[node].DataDir()).stderr, restoredCopy)
@@ -146,12 +149,10 @@ func TestRestoredCopyOfACluster(t *testing.T) { // [OPS-8]
 	if asked.Load() {
 		t.Error("the copy has contacted the former node")
 	}
+	wantAll(t, "the audit log", mustMuster(t, "audit", "list", "--data", data), "server.restore")
 	mustMuster(t, "go-live", "--yes", "--data", c.Servers[2].DataDir())
 	proof.Until(t, "no node is a copy", func() bool { return !isCopy(0) && !isCopy(1) && !isCopy(2) })
 	proof.Until(t, "the real cluster looks for the former node", asked.Load)
-	if _, err := os.Stat(filepath.Join(data, "restored-as")); err == nil {
-		t.Error("the first node still has the mark of its restore")
-	}
 }
 
 // listenAs takes an address, and notes whether somebody connects.
