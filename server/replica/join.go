@@ -192,8 +192,8 @@ func (r *Replica) admit(ask joinAsk, key cluster.Key) (a joinAnswer, err error) 
 	return a, err
 }
 
-// shareRestores moves into the state what only this node's directory says about restores. A new node needs it from its
-// start: it may lead soon, and as part of a restored copy it must contact nobody [OPS-8].
+// shareRestores stores this node's restores in the replicated state, before a new node receives that state. Otherwise a
+// node that joins a restored copy would act as the real server [OPS-8].
 func (r *Replica) shareRestores() error {
 	if r.Admin == nil {
 		return nil
