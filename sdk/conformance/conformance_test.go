@@ -27,7 +27,7 @@ func TestGo(t *testing.T) {
 func TestFindsFaults(t *testing.T) {
 	proof.Long(t)
 	t.Chdir("../..")
-	lines, err := buildOwn(t.TempDir(), "go")
+	lines, err := buildOwn("", t.TempDir(), "go")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -2,6 +2,7 @@
 //
 //	go run ./sdk/conformance --driver 'python3 driver.py'   an SDK of yours
 //	go run ./sdk/conformance                                those of this repository
+//	make conformance-released                               those of the last release
 //
 // A driver is a small program over an SDK. It reads JSON objects from its standard input,
 // one a line, does what "op" says, and answers each with an object on a line:

@@ -11,6 +11,7 @@ import (
 	"os/signal"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -25,6 +26,7 @@ func main() {
 			return nil
 		})
 	only := flag.String("sdk", "", "which of them, by `name`s with commas between, such as go,python")
+	flag.StringVar(&s.sources, "sources", "", "take them from this `directory` with an earlier release, and leave out the cases that it lacks")
 	flag.StringVar(&s.only, "case", "", "run only cases with this `text` in their name; \"network lives\" and \"home lives\" are random")
 	flag.IntVar(&s.lives, "lives", 20, "how many random lives of each kind, each from its seed")
 	flag.Uint64Var(&s.seed, "seed", 1, "the first seed")
@@ -52,7 +54,12 @@ func run(s *suite, lines []string, only, table string) error {
 			return err
 		}
 		defer os.RemoveAll(dir)
-		if lines, err = buildOwn(dir, only); err != nil {
+		if lines, err = buildOwn(s.sources, dir, only); err != nil {
+			return err
+		}
+	}
+	if s.sources != "" {
+		if err := keepCasesOf(s.sources); err != nil {
 			return err
 		}
 	}
@@ -85,8 +92,30 @@ func run(s *suite, lines []string, only, table string) error {
 	return errors.Join(failed...) // once more at the end, where one looks first
 }
 
+// keepCasesOf leaves out the cases that the suite of an earlier release lacks. They show faults that were fixed since.
+func keepCasesOf(sources string) error {
+	files, _ := filepath.Glob(filepath.Join(sources, "sdk", "conformance", "*.go")) // the pattern is valid
+	var text []byte
+	for _, file := range files {
+		more, err := os.ReadFile(file)
+		if err != nil {
+			return err
+		}
+		text = append(text, more...)
+	}
+	cases = slices.DeleteFunc(cases, func(one namedCase) bool {
+		newer := !bytes.Contains(text, []byte(strconv.Quote(one.name)))
+		if newer {
+			fmt.Printf("left out, because it is newer: %s\n", one.name)
+		}
+		return newer
+	})
+	return nil
+}
+
 // suite is one run over some SDKs.
 type suite struct {
+	sources string // of the SDKs; "" for this repository
 	only    string
 	lives   int
 	seed    uint64
@@ -339,8 +368,8 @@ var own = []string{"go", "c", "python", "java", "android", "dotnet", "typescript
 
 const exitMissing = 3
 
-// buildOwn builds the drivers that were chosen.
-func buildOwn(dir, only string) (lines []string, err error) {
+// buildOwn builds the drivers that were chosen, from a source tree; "" is the current directory.
+func buildOwn(sources, dir, only string) (lines []string, err error) {
 	chosen := own
 	if only != "" {
 		chosen = strings.Split(only, ",")
@@ -350,12 +379,12 @@ func buildOwn(dir, only string) (lines []string, err error) {
 		if name == "go" {
 			script = "sdk/conformance/driver.sh"
 		}
-		if _, err := os.Stat(script); err != nil {
+		if _, err := os.Stat(filepath.Join(sources, script)); err != nil {
 			return nil, fmt.Errorf("%w: run this at the top of the repository, with names of %v", err, own)
 		}
 		var out, faults bytes.Buffer
 		c := exec.Command("sh", filepath.ToSlash(script), filepath.ToSlash(filepath.Join(dir, name)))
-		c.Stdout, c.Stderr = &out, &faults
+		c.Dir, c.Stdout, c.Stderr = sources, &out, &faults
 		err := c.Run()
 		switch {
 		case err != nil && c.ProcessState.ExitCode() == exitMissing && os.Getenv("SDKS") != "required":
