@@ -31,7 +31,7 @@ help:
 	@for group in $(HELP_GROUPS); do \
 	  echo "$$group"; \
 	  sed -n "s/^\([a-z0-9-]*\):.*## $$group: /\1 /p" $(MAKEFILE_LIST) | \
-	    while read -r target text; do printf '  %-17s %s\n' "$$target" "$$text"; done; \
+	    while read -r target text; do printf '  %-20s %s\n' "$$target" "$$text"; done; \
 	  echo; \
 	done; echo 'CONTRIBUTING.md explains which tests to run.'
 
@@ -108,20 +108,15 @@ race-compile: # fill the build cache for "make race"
 	CGO_ENABLED=1 $(GO) list $(RACE) -tags quick -export -test $(CONCURRENT) >/dev/null
 
 STATICCHECK = $(GO) run honnef.co/go/tools/cmd/staticcheck@v0.8.2
-lint: typecheck ## Everyday: check format, types and the public Go packages
+lint: typecheck ## Everyday: check format and types
 	@test -z "$$(gofmt -l .)" || { gofmt -l .; echo "gofmt would change these files"; exit 1; }
 	$(GO) vet -tags guest ./...
 	$(STATICCHECK) -tags guest ./...
 	if command -v gcc >/dev/null; then export CGO_ENABLED=1; $(GO) vet ./cmd/libmuster && $(STATICCHECK) ./cmd/libmuster; fi
-	internal/testing/released/apidiff.sh
-	$(GO) run ./internal/testing/released/publicnames
 
 reference: ## Everyday: write the generated pages of docs/reference
 	MUSTER_REFERENCE=write $(QUICK) -count=1 -p 1 -run '^TestReference$$' ./admin ./activation/api \
 	  ./cmd/muster/program ./cmd/muster-vendor ./internal/testing/reference
-
-public-names: ## Checks: write the list of public Go names for lint
-	$(GO) run ./internal/testing/released/publicnames -update
 
 vulnerabilities: ## Checks: run govulncheck; needs the internet
 	$(GO) run golang.org/x/vuln/cmd/govulncheck@v1.11.0 ./...
@@ -182,20 +177,21 @@ bench: build ## Everyday: measure what a report costs the server
 	bin/muster-bench
 
 WITH ?=
-# license/releases.go has the commit of each release, also in a clone without tags.
-WITH_COMMIT = $(or $(shell awk -F'"' '/Release[0-9]+:/ && $$2 == "$(WITH)" { print $$4 }' license/releases.go),$(WITH))
+# It has the version and the commit of each release, also in a clone without tags.
+RELEASES = internal/testing/released/testdata/releases.txt
+WITH_COMMIT = $(or $(shell awk '$$1 == "$(WITH)" { print $$2 }' $(RELEASES)),$(WITH))
 other-release: # build the server of the release or commit WITH
-	@git cat-file -e '$(WITH_COMMIT)^{commit}' || { echo 'give a release or a commit, as in "make compare WITH=1.0.0"'; exit 1; }
+	@git cat-file -e '$(WITH_COMMIT)^{commit}' || { echo 'give a release or a commit, as in "make compare WITH=1.3.0"'; exit 1; }
 	rm -rf bin/compare && mkdir -p bin/compare && git archive '$(WITH_COMMIT)' | tar -x -C bin/compare
 	cd bin/compare && $(GO) build -o '../muster-$(WITH)' ./cmd/muster
 	rm -r bin/compare
 
-compare: build other-release ## Measurements: compare the cost of requests WITH=1.1.0
+compare: build other-release ## Measurements: compare the cost of requests WITH=1.3.0
 	bin/muster-bench releases 'bin/muster-$(WITH)'
 
 # Rows and flags, such as 'datagram redis --rounds 3'.
 GOALS ?=
-goals: build other-release ## Measurements: compare with an echo, Redis and WITH=1.1.0
+goals: build other-release ## Measurements: compare with an echo, Redis and WITH=1.3.0
 	$(BUILD) -tags packagenet -o bin/muster-packagenet ./cmd/muster
 	bin/muster-bench goals --older 'bin/muster-$(WITH)' --packagenet bin/muster-packagenet $(GOALS)
 
@@ -260,6 +256,10 @@ CONFORMANCE ?=
 conformance: ## SDKs: run the shared cases with every SDK
 	SDKS=$(SDKS) PYTHON=$(PYTHON) $(GO) run ./sdk/conformance --lives $(LIVES) --seed $$(( $(SEED) + 1 )) $(CONFORMANCE)
 
+conformance-released: ## SDKs: run them with the last release's SDKs
+	@tree=$$(mktemp -d) && trap 'rm -rf "$$tree"' EXIT && git archive $(lastword $(shell cat $(RELEASES))) | tar -x -C "$$tree" && \
+	  $(MAKE) --no-print-directory conformance CONFORMANCE="--sources $$tree $(CONFORMANCE)"
+
 OTHER_PLATFORMS = $(filter-out $(shell $(GO) env GOOS)/$(shell $(GO) env GOARCH),$(or $(PLATFORMS),linux/amd64 linux/arm64 darwin/arm64 windows/amd64))
 cross: ## Checks: compile for the other platforms
 	@for platform in $(OTHER_PLATFORMS); do \
@@ -279,10 +279,10 @@ version: ## Release: write RELEASE=1.2.3 into sources and packages
 release: ## Release: write archives, packages and SDKs into dist/
 	@GO=$(GO) PYTHON=$(PYTHON) SDKS=$(SDKS) deploy/release.sh '$(or $(VERSION),$(RELEASE))' $(PLATFORMS)
 
-# OF=COMMIT records an earlier commit.
+# It records the checked-out commit, or OF=COMMIT.
 keep: ## Release: record this release for the upgrade tests
 	@[[ '$(RELEASE)' != *-dev ]] || { echo '$(RELEASE) is no release: see docs/internals/RELEASING.md'; exit 1; }
-	$(GO) test ./internal/testing/released -count=1 -run '^TestReleases$$' -record $(RELEASE) $(if $(OF),-today $(OF))
+	$(GO) test ./internal/testing/released -count=1 -run '^TestEveryReleaseIsListed$$' -record $(RELEASE) $(if $(OF),-today $(OF))
 
 DRY ?=
 publish: ## Release: upload the SDKs in dist/; DRY=yes only checks

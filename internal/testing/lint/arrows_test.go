@@ -179,12 +179,11 @@ var arrows = map[string][]string{
 		"engine", "engine/catalog", "engine/table", "engine/decider", "engine/front", "engine/session", "server", "client", "client/spool", "internal/files", "admin", "admin/alerts", "bench", "bench/peer",
 	},
 
-	"activation/store/storetest":            {"activation/store"},
-	"internal/testing/released/publicnames": {},
-	"internal/examples":                     {},
-	"internal/testing/apiclients":           {},
-	"internal/testing/reference":            {"internal/examples", "internal/manual", "internal/web/rest", "license"},
-	"internal/testing/simtime":              {"client", "internal/machine", "license", "protocol", "sdk/testserver"},
+	"activation/store/storetest":  {"activation/store"},
+	"internal/examples":           {},
+	"internal/testing/apiclients": {},
+	"internal/testing/reference":  {"internal/examples", "internal/manual", "internal/web/rest", "license"},
+	"internal/testing/simtime":    {"client", "internal/machine", "license", "protocol", "sdk/testserver"},
 }
 
 // libraryImporters lists the only packages that may import each large library.

@@ -4,13 +4,10 @@ import (
 	"bufio"
 	"encoding/binary"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
@@ -73,7 +70,7 @@ func wayBack(t *testing.T, p programs, backup string, format uint32) port {
 // restoreWithoutKey restores into dir/vendor. The recordings have no secrets.key.
 func restoreWithoutKey(t *testing.T, p programs, dir, backup string) {
 	t.Helper()
-	p.must(t, dir, "muster-vendor", "restore", backup, "--data", "vendor", "--yes")
+	p.must(t, ".", "muster-vendor", "restore", backup, "--data", filepath.Join(dir, "vendor"), "--yes")
 	p.must(t, dir, "muster-vendor", "give-up-secrets", "--data", "vendor", "--yes")
 }
 
@@ -97,90 +94,79 @@ func recordActivation(t *testing.T, p programs, into string) {
 // TestActivationServers restores the vendor's data of each release that has an activation
 // server. [VEND-1]
 func TestActivationServers(t *testing.T) {
-	for _, release := range releases(t) {
-		backup, err := filepath.Abs(filepath.Join(release, "vendor.backup"))
-		if _, missing := os.Stat(backup); err != nil || errors.Is(missing, fs.ErrNotExist) {
-			continue
+	withEach(t, "vendor.backup", func(t *testing.T, r release) {
+		r.setClockToBackups(t)
+		p, dir, backup := shifted(t), t.TempDir(), r.file("vendor.backup")
+		restoreWithoutKey(t, p, dir, backup)
+		calls := readJSON[[]call](t, r.file("vendor-calls.json"))
+		api, _ := startActivation(t, p, dir)
+		api.stillAnswers(t, r, calls)
+		p.must(t, dir, "muster-vendor", "backup", "now.backup", "--data", "vendor")
+		if format := sqliteFormat(t, backup); format != sqliteFormat(t, filepath.Join(dir, "now.backup")) {
+			former := wayBack(t, p, filepath.Join(dir, "vendor", fmt.Sprintf("format-%d.backup", format)), format)
+			former.stillAnswers(t, r, calls)
 		}
-		t.Run(filepath.Base(release), func(t *testing.T) {
-			p, dir := atRecording(t, release), t.TempDir()
-			restoreWithoutKey(t, p, dir, backup)
-			calls := readJSON[[]call](t, filepath.Join(release, "vendor-calls.json"))
-			api, _ := startActivation(t, p, dir)
-			accepted := acceptedOf(t, release)
-			holds(t, accepted, calls, api.ask(t, slices.Clone(calls)))
-			p.must(t, dir, "muster-vendor", "backup", "now.backup", "--data", "vendor")
-			if format := sqliteFormat(t, backup); format != sqliteFormat(t, filepath.Join(dir, "now.backup")) {
-				former := wayBack(t, p, filepath.Join(dir, "vendor", fmt.Sprintf("format-%d.backup", format)), format)
-				holds(t, accepted, calls, former.ask(t, slices.Clone(calls)))
+		shop{api.asMachine(t)}.checkEmptyEdit(t, "100001")
+		var preview struct {
+			Changes []struct{ Field, Before string }
+		}
+		text := p.must(t, dir, "muster-vendor", "entitlement", "change", "100001", "--term", "Quota=40", "--preview", "--json", "--data", "vendor")
+		if err := json.Unmarshal([]byte(text), &preview); err != nil || len(preview.Changes) == 0 {
+			t.Fatalf("%s: %v", text, err)
+		}
+		for _, c := range preview.Changes {
+			if c.Before == "" {
+				t.Errorf("a change of the quota gives an old license the term %s", c.Field)
 			}
-			shop{api.asMachine(t)}.checkEmptyEdit(t, "100001")
-			var preview struct {
-				Changes []struct{ Field, Before string }
-			}
-			text := p.must(t, dir, "muster-vendor", "entitlement", "change", "100001", "--term", "Quota=40", "--preview", "--json", "--data", "vendor")
-			if err := json.Unmarshal([]byte(text), &preview); err != nil || len(preview.Changes) == 0 {
-				t.Fatalf("%s: %v", text, err)
-			}
-			for _, c := range preview.Changes {
-				if c.Before == "" {
-					t.Errorf("a change of the quota gives an old license the term %s", c.Field)
-				}
-			}
-			p.must(t, dir, "muster-vendor", "customer", "erase", "200001", "--yes", "--data", "vendor")
-			if left, _ := filepath.Glob(filepath.Join(dir, "vendor", "format-*")); left != nil { // [SALE-7]
-				t.Errorf("the erased buyer is still in %q", left)
-			}
-		})
-	}
+		}
+		p.must(t, dir, "muster-vendor", "customer", "erase", "200001", "--yes", "--data", "vendor")
+		if left, _ := filepath.Glob(filepath.Join(dir, "vendor", "format-*")); left != nil { // [SALE-7]
+			t.Errorf("the erased buyer is still in %q", left)
+		}
+	})
 }
 
-// Today's server activates a license at the activation server of each release, and follows a change of its key.
+// Today's server activates a license at the activation server of the last release, and follows a change of its key.
 // [LINK-1] [LINK-3]
-func TestActivationAtOlderVendors(t *testing.T) {
+func TestActivationAtLastRelease(t *testing.T) {
 	proof.Long(t)
-	for release := license.Release2; release < license.Today; release++ {
-		old, there := programsOf(t, release)
-		if !there {
-			return // programsOf has said why
-		}
-		dir, address, s := t.TempDir(), freeport.Must(t), &bench.Server{Dir: t.TempDir()}
-		if _, err := s.OwnVendor(nil); err != nil {
-			t.Fatal(err)
-		}
-		if err := s.Restart(bench.ServerOptions{Binary: todays(t).path("muster"), CPU: -1, Stderr: os.Stderr}); err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(s.Kill)
-		vendor := func(line string) string {
-			return old.must(t, dir, "muster-vendor", append(strings.Fields(line), "--data", "vendor", "--json")...)
-		}
-		operator := func(line string) string {
-			return todays(t).must(t, dir, "muster", append(strings.Fields(line), "--data", s.DataDir())...)
-		}
-		withKey := func(name string, steps func(fingerprint string)) {
-			t.Run(release.String()+", "+name, func(t *testing.T) { // the activation server ends with it
-				write(t, filepath.Join(dir, "passphrase"), []byte("a passphrase\n"))
-				old.must(t, dir, "muster-vendor", "keygen", "--vendor", "Acme Inc", "--out", name, "--passphrase-file", "passphrase")
-				key, _ := license.ParsePublicKey(read(t, filepath.Join(dir, name+".pub")))
-				startActivation(t, old, dir, "--customers", address, "--import-key", filepath.Join(dir, name))
-				steps(key.ID)
-			})
-		}
-		withKey("first.key", func(fingerprint string) {
-			write(t, filepath.Join(dir, "items.yaml"), []byte("Items:\n  - {ItemId: scans, Product: reader, ChargeWay: scan, Quota: 30}\n"))
-			vendor("product set reader")
-			vendor("template set scans --items items.yaml --days 365")
-			var sold struct{ Link string }
-			json.Unmarshal([]byte(vendor("entitlement create --name Customer --template scans --license 100001")), &sold)
-			operator("activate " + sold.Link + " --trust " + fingerprint)
-		})
-		withKey("second.key", func(fingerprint string) {
-			vendor("entitlement change 100001 --term Quota=40")
-			said := operator("activation check 100001") + operator("activation import 100001 --trust "+fingerprint)
-			if !strings.Contains(said, "signed with a new key") || !strings.Contains(said, "updated to revision 2") {
-				t.Error(said)
-			}
+	old := lastPrograms(t)
+	dir, address, s := t.TempDir(), freeport.Must(t), &bench.Server{Dir: t.TempDir()}
+	if _, err := s.OwnVendor(nil); err != nil {
+		t.Fatal(err)
+	}
+	if err := s.Restart(bench.ServerOptions{Binary: todays(t).path("muster"), CPU: -1, Stderr: os.Stderr}); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(s.Kill)
+	vendor := func(line string) string {
+		return old.must(t, dir, "muster-vendor", append(strings.Fields(line), "--data", "vendor", "--json")...)
+	}
+	operator := func(line string) string {
+		return todays(t).must(t, dir, "muster", append(strings.Fields(line), "--data", s.DataDir())...)
+	}
+	withKey := func(name string, steps func(fingerprint string)) {
+		t.Run(name, func(t *testing.T) { // the activation server ends with it
+			write(t, filepath.Join(dir, "passphrase"), []byte("a passphrase\n"))
+			old.must(t, dir, "muster-vendor", "keygen", "--vendor", "Acme Inc", "--out", name, "--passphrase-file", "passphrase")
+			key, _ := license.ParsePublicKey(read(t, filepath.Join(dir, name+".pub")))
+			startActivation(t, old, dir, "--customers", address, "--import-key", filepath.Join(dir, name))
+			steps(key.ID)
 		})
 	}
+	withKey("first.key", func(fingerprint string) {
+		write(t, filepath.Join(dir, "items.yaml"), []byte("Items:\n  - {ItemId: scans, Product: reader, ChargeWay: scan, Quota: 30}\n"))
+		vendor("product set reader")
+		vendor("template set scans --items items.yaml --days 365")
+		var sold struct{ Link string }
+		json.Unmarshal([]byte(vendor("entitlement create --name Customer --template scans --license 100001")), &sold)
+		operator("activate " + sold.Link + " --trust " + fingerprint)
+	})
+	withKey("second.key", func(fingerprint string) {
+		vendor("entitlement change 100001 --term Quota=40")
+		said := operator("activation check 100001") + operator("activation import 100001 --trust "+fingerprint)
+		if !strings.Contains(said, "signed with a new key") || !strings.Contains(said, "updated to revision 2") {
+			t.Error(said)
+		}
+	})
 }

@@ -3,6 +3,7 @@ package released
 import (
 	"encoding/json"
 	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 	"testing"
@@ -14,6 +15,7 @@ type call struct {
 	Args   []string        `json:"args,omitempty"` // of muster; PROJECT is the project's id
 	Status int             `json:"status"`         // of HTTP, or the exit code
 	Answer json.RawMessage `json:"answer,omitempty"`
+	Exact  bool            `json:"exact,omitempty"` // all values of the answer have to stay
 }
 
 // streams are paths whose answers have no end, are no JSON, or differ after a restore.
@@ -31,13 +33,32 @@ func (p port) calls(t *testing.T) (list []call) {
 		if methods["get"] == nil || slices.Contains(streams, path) {
 			continue
 		}
-		path = strings.NewReplacer("{licenseId}", "100001", "{itemId}", "scan", "{id}", "200001-100001", "{license}", "100001", "{kind}", "reports").Replace(path)
+		path = strings.NewReplacer("{licenseId}", "100001", "{itemId}", "scan", "{id}", firstProject, "{license}", "100001", "{kind}", "reports").Replace(path)
 		if !strings.Contains(path, "{") {
 			list = append(list, call{Path: path})
 		}
 	}
 	slices.SortFunc(list, func(a, b call) int { return strings.Compare(a.Path, b.Path) })
 	return list
+}
+
+// volatile are answers that show the running process, the program's own texts, or what grows with time.
+var volatile = []string{
+	"/api/v1/server", "/api/v1/server/portal", "/api/v1/cluster", "/api/v1/audit", "/api/v1/backups", "/api/v1/setup",
+	"/api/v1/statements", "/api/v1/device-use", "/api/v1/mail-texts",
+}
+
+// numbers asks for all that a server has stored, and for the further paths. It returns the successful calls.
+func (p port) numbers(t *testing.T, further ...string) []call {
+	t.Helper()
+	list := slices.DeleteFunc(p.calls(t), func(c call) bool { return slices.Contains(volatile, c.Path) })
+	for _, path := range further {
+		list = append(list, call{Path: path})
+	}
+	for i := range list {
+		list[i].Exact = true
+	}
+	return slices.DeleteFunc(p.ask(t, list), func(c call) bool { return c.Status != http.StatusOK })
 }
 
 // ask makes the API calls and fills in what they give.
@@ -63,7 +84,7 @@ func (s *server) runs(t *testing.T, list []call) []call {
 	for i := range list {
 		args := slices.Clone(list[i].Args)
 		for j := range args {
-			args[j] = strings.ReplaceAll(args[j], "PROJECT", s.project)
+			args[j] = strings.ReplaceAll(args[j], "PROJECT", firstProject)
 		}
 		var answer []byte
 		answer, list[i].Status = s.run(t, s.Dir, "muster", append(args, "--data", s.DataDir())...)
@@ -78,6 +99,13 @@ var steady = []string{"/api/v1/items", "/api/v1/projects", "/api/v1/license-file
 // moving are values in them that do.
 var moving = []string{"held", "licenseKey", "addresses", "warnings", "time", "created", "state"}
 
+// notStored are the values that may differ in an exact answer.
+var notStored = []string{
+	"licenseKey", "addresses", "customerUrl", "portal", "version", // they show the running program
+	"warnings", "method", "advice", // sentences
+	"made", "left", "purged", // they change with time
+}
+
 func (c *call) steady() bool {
 	return slices.ContainsFunc(steady, func(path string) bool { return strings.HasPrefix(c.Path, path) }) && !strings.Contains(c.Path, "records")
 }
@@ -88,9 +116,9 @@ var free = []string{"before", "after"}
 // late are missing in the first seconds after a start. TestSurface checks that they are still offered.
 var late = []string{"evaluated"}
 
-// misses lists what an old answer has and a new one has not. Values are compared too where
-// the data must be the same.
-func misses(was, is any, at string, values bool) (list []string) {
+// misses lists what an old answer has and a new one has not. With values, it also compares all values
+// but those of the ignored fields.
+func misses(was, is any, at string, values bool, ignored []string) (list []string) {
 	switch was := was.(type) {
 	case nil:
 		return nil
@@ -111,7 +139,7 @@ func misses(was, is any, at string, values bool) (list []string) {
 			if slices.Contains(free, name) {
 				continue
 			}
-			list = append(list, misses(value, is[name], at+"."+name, values && !slices.Contains(moving, name))...)
+			list = append(list, misses(value, is[name], at+"."+name, values && !slices.Contains(ignored, name), ignored)...)
 		}
 	case []any:
 		is, ok := is.([]any)
@@ -126,7 +154,7 @@ func misses(was, is any, at string, values bool) (list []string) {
 			was, is = was[len(was)-both:], is[len(is)-both:]
 		}
 		for i := range both {
-			list = append(list, misses(was[i], is[i], fmt.Sprintf("%s[%d]", at, i), values)...)
+			list = append(list, misses(was[i], is[i], fmt.Sprintf("%s[%d]", at, i), values, ignored)...)
 		}
 	default:
 		if fmt.Sprintf("%T", was) != fmt.Sprintf("%T", is) || values && was != is {
@@ -134,6 +162,12 @@ func misses(was, is any, at string, values bool) (list []string) {
 		}
 	}
 	return list
+}
+
+// stillAnswers repeats API calls of a release, and compares the answers.
+func (p port) stillAnswers(t *testing.T, r release, recorded []call) {
+	t.Helper()
+	holds(t, r.accepted(t), recorded, p.ask(t, slices.Clone(recorded)))
 }
 
 // holds compares what calls gave with what they give now.
@@ -153,7 +187,11 @@ func holds(t *testing.T, accepted []string, was, is []call) {
 			t.Errorf("%s answers no JSON any more", name)
 			continue
 		}
-		for _, missing := range misses(before, now, "answer", was[i].steady()) {
+		values, ignored := was[i].steady(), moving
+		if was[i].Exact {
+			values, ignored = true, notStored
+		}
+		for _, missing := range misses(before, now, "answer", values, ignored) {
 			field := missing[strings.LastIndexByte(missing[:strings.IndexByte(missing, ' ')], '.')+1:]
 			if !slices.Contains(accepted, "value "+field[:strings.IndexByte(field, ' ')]) {
 				t.Errorf("%s: %s", name, missing)

@@ -1,15 +1,11 @@
 package released
 
 import (
-	"encoding/json"
 	"os"
-	"path/filepath"
-	"strconv"
 	"testing"
 	"time"
 
 	"muster/bench"
-	"muster/internal/freeport"
 	"muster/internal/testing/proof"
 )
 
@@ -20,10 +16,7 @@ func (o operated) startClone(of *bench.Server) *bench.Server {
 	o.check(of.Stop(time.Minute))
 	clone := &bench.Server{Dir: o.t.TempDir()}
 	o.check(os.CopyFS(clone.Dir, os.DirFS(of.Dir)))
-	path := filepath.Join(clone.DataDir(), "cluster.json")
-	file := readJSON[map[string]json.RawMessage](o.t, path)
-	file["listen"] = []byte(strconv.Quote(freeport.Must(o.t)))
-	writeJSON(o.t, path, file)
+	listenElsewhere(o.t, clone)
 	o.check(clone.Restart(of.Options()))
 	o.t.Cleanup(clone.Kill)
 	proof.Until(o.t, "both other nodes have accepted the clone", func() bool {

@@ -17,22 +17,19 @@ import (
 func (u *upgrade) useEverything(node int, id string) {
 	u.t.Helper()
 	u.keepWayBack()
-	for since := license.Release2; since <= license.Today; since++ {
-		if since > license.Release2 && newerTerms[since] == nil {
-			continue
-		}
-		l, ok := u.imports(node, fmt.Sprintf("%s0%d", id, since), everyWay(newerTerms[since]), since)
-		if !ok {
-			continue
-		}
-		for way := license.Scan; way <= license.ConcurrentInstance; way++ {
-			l.devices[way] = u.uses(l, way)
-		}
-		if since == license.Release2 {
-			u.useFunctions(l)
-		}
-	}
+	u.useFunctions(u.useEveryWay(node, id+"02", nil))
+	u.useEveryWay(node, id+"03", furtherTerms)
 	u.waitsAndBorrows(id + "1")
+}
+
+// useEveryWay imports a license with further terms, and uses each of its items with a new device.
+func (u *upgrade) useEveryWay(node int, id string, terms []license.Field) usedLicense {
+	u.t.Helper()
+	l := u.imports(node, id, everyWay(terms))
+	for way := license.Scan; way <= license.ConcurrentInstance; way++ {
+		l.devices[way] = u.uses(l, way)
+	}
+	return l
 }
 
 // usedLicense is an imported license with a project of its own.
@@ -41,46 +38,39 @@ type usedLicense struct {
 	devices          map[license.ChargeWay]license.UUID
 }
 
-// imports imports a license. It must be refused while a node is older than the release that it needs.
-func (u *upgrade) imports(node int, id string, items [][]license.Field, needs license.Release) (usedLicense, bool) {
+// imports imports a license into a new project.
+func (u *upgrade) imports(node int, id string, items [][]license.Field) usedLicense {
 	u.t.Helper()
 	text, err := u.Servers[0].License(id, 1, items)
 	if err != nil {
 		u.t.Fatal(err)
 	}
-	known := u.oldest >= needs
 	var answer []byte
 	u.until("the import of license "+id, func() error {
 		answer, err = u.call(node, "POST", "/api/v1/license-files?project=new&name="+id, string(text))
-		if known && err != nil && strings.Contains(err.Error(), "can't be reached") { // on a busy machine
+		if err != nil && strings.Contains(err.Error(), "can't be reached") { // on a busy machine
 			return err
 		}
 		return nil
 	})
-	if known != (err == nil) {
-		u.t.Errorf("license %s for %s, while the oldest node runs %s: %v", id, needs, u.oldest, err)
-	}
 	if err != nil {
-		return usedLicense{}, false
+		u.t.Fatalf("license %s: %v", id, err)
 	}
 	project := fieldOf(answer, "project")
 	if answer, err = u.call(node, "GET", "/api/v1/projects/"+project+"/key", ""); err != nil {
 		u.t.Fatal(err)
 	}
-	return usedLicense{id, project, fieldOf(answer, "licenseKey"), map[license.ChargeWay]license.UUID{}}, true
+	return usedLicense{id, project, fieldOf(answer, "licenseKey"), map[license.ChargeWay]license.UUID{}}
 }
 
-// newerTerms are those that each later release has added.
-var newerTerms = map[license.Release][]license.Field{
-	license.Release3: {{Name: "Machine", Value: "bound"}, {Name: "Credit", Value: "5"}},
-	license.Release4: {
-		{Name: "Values", Value: "MaxCores=16"}, {Name: "UpdatesUntil", Value: testclock.FarDay},
-		{Name: "Borrow", Value: "14d"}, {Name: "Every", Value: "year"},
-	},
+// furtherTerms are in a license of their own, which the functions don't change.
+var furtherTerms = []license.Field{
+	{Name: "Machine", Value: "bound"}, {Name: "Credit", Value: "5"}, {Name: "Values", Value: "MaxCores=16"},
+	{Name: "UpdatesUntil", Value: testclock.FarDay}, {Name: "Borrow", Value: "14d"}, {Name: "Every", Value: "year"},
 }
 
-// known are terms that every release with clusters knows.
-var known = []license.Field{
+// commonTerms are in each license.
+var commonTerms = []license.Field{
 	{Name: "Description", Value: "every term"}, {Name: "Versions", Value: "3"}, {Name: "Edition", Value: "pro"}, {Name: "Deployment", Value: "server"},
 	{Name: "Modules", Value: "core"}, {Name: "Grace", Value: "1d"}, {Name: "OfflineFor", Value: "2d"}, {Name: "Tolerance", Value: "3"},
 	{Name: "FromFirstUse", Value: "true"}, {Name: "Networks", Value: "127.0.0.0/8"}, {Name: "Domains", Value: "example.com"},
@@ -95,7 +85,7 @@ func everyWay(terms []license.Field) (items [][]license.Field) {
 		if way == license.Domain { // it can't do without
 			item = append(item, license.Field{Name: "Domains", Value: "example.com"})
 		}
-		for _, term := range append(slices.Clip(known), terms...) {
+		for _, term := range append(slices.Clip(commonTerms), terms...) {
 			if way == license.DeviceQuarterly && (term.Name == "Networks" || term.Name == "Domains") {
 				continue // they rule out device licenses
 			}

@@ -7,18 +7,14 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"muster/license"
 )
 
 // function is a change that operators make through the API. Names in braces are filled in: see round.fill.
 type function struct {
 	route, body string
-	leader      license.Release // the leader must run at least this release
-	all         license.Release // all nodes must
-	session     bool            // it needs a login instead of a token
-	gives       string          // a field of the answer that later functions name as {given}
-	path, shows string          // from then on, the answer at this path contains this text, without its blanks
+	session     bool   // it needs a login instead of a token
+	gives       string // a field of the answer that later functions name as {given}
+	path, shows string // from then on, the answer at this path contains this text, without its blanks
 }
 
 const (
@@ -29,14 +25,14 @@ const (
 
 // functions are used in this order, with a license, a project and devices of their own in each round.
 var functions = []function{
-	{route: "PATCH /projects/{id}", body: `{"borrowing":false}`, all: license.Release4,
+	{route: "PATCH /projects/{id}", body: `{"borrowing":false}`,
 		path: "/projects/{id}", shows: `"borrowing":false`},
 	{route: "PATCH /projects/{id}", body: `{"newDevicesMax":77,"deviceLabels":true}`,
 		path: "/projects/{id}", shows: `"newDevicesMax":77`},
-	{route: "PATCH /projects/{id}", body: `{"idleSeconds":1800,"showHolders":true}`, all: license.Release5,
+	{route: "PATCH /projects/{id}", body: `{"idleSeconds":1800,"showHolders":true}`,
 		path: "/projects/{id}", shows: `"idleSeconds":1800`},
 	{route: "POST /projects", body: `{"organizationId":"200001","name":"a mistake"}`, gives: "id"},
-	{route: "POST /projects/{given}/erase", body: `{}`, leader: license.Release6, all: license.Release6},
+	{route: "POST /projects/{given}/erase", body: `{}`},
 	{route: "DELETE /projects/{given}"},
 	{route: "PATCH /license-files/{licenseId}", body: `{"archived":false}`},
 
@@ -46,22 +42,21 @@ var functions = []function{
 	{route: "POST /devices/{uuid}/clear-clone"},
 	{route: "POST /clear-clones"},
 	{route: "POST /devices/{uuid}/free-seat", body: `{"item":"{licenseId}/device-yearly"}`},
-	{route: "POST /items/{licenseId}/{seats}/free-seats", body: `{"unusedDays":30}`, leader: license.Release3},
+	{route: "POST /items/{licenseId}/{seats}/free-seats", body: `{"unusedDays":30}`},
 	{route: "POST /items/{licenseId}/{scans}/disputed", body: `{"accept":true}`},
-	{route: "POST /devices/{scanner}/reject-use", body: `{"from":"2026-01-01T00:00:00Z"}`, all: license.Release3,
-		leader: license.Release4, // Release3 refuses it beside any other version
-		path:   "/items/{licenseId}/page", shows: `"withdrawn":7`},
+	{route: "POST /devices/{scanner}/reject-use", body: `{"from":"2026-01-01T00:00:00Z"}`,
+		path: "/items/{licenseId}/page", shows: `"withdrawn":7`},
 	{route: "POST /devices/{uuid}/remove"},
-	{route: "POST /device-license-preview", body: deviceCode, all: license.Release4},
-	{route: "POST /device-licenses", body: deviceCode, all: license.Release4, path: "/device-licenses", shows: `"{name}"`},
+	{route: "POST /device-license-preview", body: deviceCode},
+	{route: "POST /device-licenses", body: deviceCode, path: "/device-licenses", shows: `"{name}"`},
 
 	{route: "PUT /accounts/{name}", body: `{"role":"admin","password":` + aPassword + `}`,
 		path: "/accounts", shows: `"{name}"`},
-	{route: "POST /accounts/{name}/login-link", all: license.Release3},
+	{route: "POST /accounts/{name}/login-link"},
 	{route: "POST /session", body: `{"name":"{name}","password":` + aPassword + `}`, session: true},
-	{route: "PUT /session/zone", body: `{"zone":"Asia/Tokyo"}`, all: license.Release3, session: true,
+	{route: "PUT /session/zone", body: `{"zone":"Asia/Tokyo"}`, session: true,
 		path: "/accounts", shows: "Asia/Tokyo"},
-	{route: "POST /passkey-request", all: license.Release3, session: true},
+	{route: "POST /passkey-request", session: true},
 	{route: "POST /session/app", session: true, gives: "secret"},
 	{route: "PUT /session/app", body: `{"secret":"{given}","code":"{appCode}"}`, session: true,
 		path: "/accounts", shows: `"app":true`},
@@ -73,13 +68,13 @@ var functions = []function{
 	{route: "PUT /sign-on", body: `{"issuer":"{url}","clientId":"{name}","admins":["ops"]}`,
 		path: "/sign-on", shows: `"{name}"`},
 
-	{route: "PUT /alerts/mail", all: license.Release3, body: `{` + mailServer +
+	{route: "PUT /alerts/mail", body: `{` + mailServer +
 		`,"user":"a@example.com","password":"p","oauth":{"tokenUrl":"{url}","clientId":"c","scope":"s"}}`},
 	{route: "PUT /alerts/mail", body: `{` + mailServer + `}`, path: "/alerts", shows: "{name}@example.com"},
-	{route: "PUT /alerts/monthly", body: `{"mail":true}`, all: license.Release3,
+	{route: "PUT /alerts/monthly", body: `{"mail":true}`,
 		path: "/alerts", shows: `"monthly":{"mail":true}`},
 	{route: "PUT /alerts/thresholds", body: `{"seats":[61]}`, path: "/alerts", shows: `"seats":[61]`},
-	{route: "PUT /alerts/thresholds", body: `{"seats":[61],"runsOutDays":[9]}`, all: license.Release3,
+	{route: "PUT /alerts/thresholds", body: `{"seats":[61],"runsOutDays":[9]}`,
 		path: "/alerts", shows: `"runsOutDays":[9]`},
 	{route: "PUT /alerts/webhook", body: `{"url":"{url}","secret":` + aPassword + `,"audit":true}`,
 		path: "/alerts", shows: `"audit":true`},
@@ -87,21 +82,21 @@ var functions = []function{
 	{route: "POST /alerts/check"},
 
 	{route: "PUT /server/zone", body: `{"zone":"Europe/Berlin"}`, path: "/server/zone", shows: "Europe/Berlin"},
-	{route: "PUT /server/company", body: `{"name":"Northwind"}`, leader: license.Release5,
+	{route: "PUT /server/company", body: `{"name":"Northwind"}`,
 		path: "/server/company", shows: "Northwind"},
-	{route: "PUT /server/device-use", body: `{"enabled":true}`, leader: license.Release7, all: license.Release7},
+	{route: "PUT /server/device-use", body: `{"enabled":true}`},
 	{route: "PUT /server/addresses", body: `{"addresses":[]}`},
 	{route: "POST /server/ticket-keys", body: `{}`},
 	{route: "PATCH /projects/{id}", body: `{"name":"renamed"}`},
-	{route: "POST /audit/{undo}/undo", leader: license.Release3, path: "/projects/{id}", shows: `"name":"{licenseId}"`},
-	{route: "PUT /backup-schedule", body: `{"every":"weekly","keep":3}`, leader: license.Release4,
+	{route: "POST /audit/{undo}/undo", path: "/projects/{id}", shows: `"name":"{licenseId}"`},
+	{route: "PUT /backup-schedule", body: `{"every":"weekly","keep":3}`,
 		path: "/backups", shows: `"keep":3`},
-	{route: "POST /backups", leader: license.Release4},
+	{route: "POST /backups"},
 	{route: "POST /statements?vendor={vendor}"},
-	{route: "POST /activations", body: `{"link":"{link}","trust":"{fingerprint}"}`, leader: license.Release4},
-	{route: "PATCH /activations/{sold}", body: `{"statements":true}`, leader: license.Release4,
+	{route: "POST /activations", body: `{"link":"{link}","trust":"{fingerprint}"}`},
+	{route: "PATCH /activations/{sold}", body: `{"statements":true}`,
 		path: "/activations", shows: `"statements":true`},
-	{route: "POST /activations/{sold}/check", leader: license.Release4},
+	{route: "POST /activations/{sold}/check"},
 }
 
 // notInRounds are the other routes that change something, by the reason why functions lacks them.

@@ -7,54 +7,54 @@ import (
 	"os/exec"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"muster/internal/testing/proof"
 	"muster/license"
 )
 
-// With the Java SDK of 0.3.0-pre2, each process had its own credit. Today's sends the usage of all, once. [SCAN-4]
-func TestJavaSendsUsageOfAllCredits(t *testing.T) {
+// Several Java processes have each sent one scan, and left another one. Today's Java SDK sends these, once and as the
+// same device. In 0.3.0-pre2, each of 26 processes had its own credit. [SCAN-4]
+func TestJavaSendsStoredUsage(t *testing.T) {
 	proof.Long(t)
-	java, native := javaDriver(t), nativeDriver(t, license.Release3)
-	s := scanServer(t, todays(t), license.Field{Name: "Credit", Value: "50"})
-	const processes = 26 // 24 get a folder of their own, and the others share one
-	var running []*sdkProcess
-	for range processes {
-		old := s.openSDK(t, native)
-		old.do(t, "checkIn", "add", "send")
-		running = append(running, old)
-	}
-	for _, old := range running {
-		old.do(t, "add", "close")
-	}
-	if got := s.scans(t); got != processes {
-		t.Fatalf("before the upgrade the server has %d scans, want %d", got, processes)
-	}
-	for run := 1; run <= 2; run++ {
-		s.openSDK(t, java).do(t, "checkIn", "send", "release", "close")
-		if got := s.scans(t); got != 2*processes {
-			t.Errorf("after run %d the server has %d scans, want %d", run, got, 2*processes)
+	java := javaDriver(t, todaysTree)
+	withEach(t, "java.tar.gz", func(t *testing.T, r release) {
+		s := serverOn(unpack(t, r.file("java.tar.gz")))
+		s.start(t, shifted(t))
+		want := 2 * s.scans(t)
+		for run := 1; run <= 2; run++ {
+			s.openSDK(t, java).do(t, "checkIn", "send", "release", "close")
+			var list struct{ Devices []struct{} }
+			s.port(t).asMachine(t).must(t, "GET", "devices", "", &list)
+			if got := s.scans(t); got != want || got == 0 || len(list.Devices) != 1 {
+				t.Errorf("after run %d the server has %d scans and %d devices, want %d and 1", run, got, len(list.Devices), want)
+			}
 		}
-	}
+	})
 }
 
-// nativeDriver builds the code of a release's native library, which wrote all files of its Java SDK, as a driver of
-// sdk/conformance. It returns the command line.
-func nativeDriver(t *testing.T, r license.Release) string {
+// recordJava keeps a server together with the directory of a Java application.
+func recordJava(t *testing.T, p programs, driver string, r release) {
 	t.Helper()
-	tree, dir := t.TempDir(), t.TempDir()
-	if err := export(commitOf(r), tree); err != nil {
-		t.Skip(err)
+	s := scanServer(t, p, license.Field{Name: "Credit", Value: "50"})
+	running := make([]*sdkProcess, 3)
+	for i := range running {
+		running[i] = s.openSDK(t, driver)
+		running[i].do(t, "checkIn", "add", "send")
 	}
-	if err := buildIn(dir, tree, "-trimpath", "./sdk/conformance/driver"); err != nil {
-		t.Fatal(err)
+	for _, process := range running {
+		process.do(t, "add", "close")
 	}
-	return "'" + filepath.Join(dir, "driver") + "'"
+	if got := s.scans(t); got != uint64(len(running)) {
+		t.Fatalf("the server has %d scans, want %d", got, len(running))
+	}
+	check(t, s.Stop(time.Minute))
+	pack(t, s.Dir, r.file("java.tar.gz"))
 }
 
-// javaDriver builds today's Java SDK, and returns the command line of its driver. It builds a copy, because other tests
-// may run Maven at the same time.
-func javaDriver(t *testing.T) string {
+// javaDriver builds the Java SDK of a source tree, and returns the command line of its driver for sdk/conformance. It
+// builds a copy, because other tests may run Maven at the same time.
+func javaDriver(t *testing.T, tree string) string {
 	t.Helper()
 	for _, tool := range []string{"javac", "mvn"} {
 		if _, err := exec.LookPath(tool); err != nil {
@@ -64,7 +64,7 @@ func javaDriver(t *testing.T) string {
 	const script = `tar -c --exclude=target sdk/java internal/build/VERSION LICENSE.txt | tar -x -C "$0" &&
 		"$0/sdk/java/driver.sh" "$0/driver"`
 	build := exec.CommandContext(t.Context(), "sh", "-c", script, t.TempDir())
-	build.Dir, build.Stderr = todaysTree, os.Stderr
+	build.Dir, build.Stderr = tree, os.Stderr
 	line, err := build.Output()
 	if err != nil {
 		t.Fatalf("building the Java SDK: %v", err)

@@ -4,147 +4,103 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"os"
 	"path/filepath"
-	"regexp"
+	"strconv"
 	"strings"
 	"testing"
-	"text/tabwriter"
 	"time"
 
-	"muster/bench"
-	"muster/internal/testing/proof"
 	"muster/internal/testing/testclock"
 	"muster/license"
 	"muster/protocol"
 )
 
-// files are licenses as vendors order them: the release whose tool has the flags, and the flags.
-var files = []struct {
-	since license.Release
-	terms string
-}{
-	{license.Release1, "--charge-way device-yearly"},
-	{license.Release1, "--charge-way device-yearly --free-cap 0"},
-	{license.Release1, "--charge-way device-yearly --offline-for 3d"},
-	{license.Release1, "--charge-way device-yearly --offline-for 3d --free-cap 5"},
-	{license.Release1, "--charge-way device-yearly --offline-for 7d --free-cap 5"},
-	{license.Release1, "--charge-way device-monthly --offline-for 7d"},
-	{license.Release2, "--charge-way device-yearly --offline-for 3d --at 2026-12-21"},
-	{license.Release3, "--charge-way device-yearly --offline-for 3d --machine any"},
-	{license.Release3, "--charge-way device-yearly --offline-for 7d --free-cap 5 --machine any"},
-	{license.Release3, "--charge-way device-yearly --machine bound"},
-	{license.Release3, "--charge-way device-yearly --machine any"},
-	{license.Release1, "--charge-way scan"},
-	{license.Release3, "--charge-way scan --slot-ceiling 500"},
-	{license.Release3, "--charge-way scan --standby quorum"},
-	{license.Release3, "--charge-way scan --credit 5"},
-	{license.Release4, "--charge-way scan --every month"},
-	{license.Release4, "--charge-way device-yearly --values MaxCores=16"},
-	{license.Release4, "--charge-way device-yearly --updates-until 2027-12-31"},
-	{license.Release4, "--charge-way concurrent-device --borrow 14d"},
+// licenseTerms are the flags of licenses as vendors order them, each after --charge-way.
+var licenseTerms = []string{
+	"device-yearly",
+	"device-yearly --free-cap 0",
+	"device-yearly --offline-for 3d",
+	"device-yearly --offline-for 3d --free-cap 5",
+	"device-yearly --offline-for 7d --free-cap 5",
+	"device-monthly --offline-for 7d",
+	"device-yearly --offline-for 3d --machine any",
+	"device-yearly --offline-for 7d --free-cap 5 --machine any",
+	"device-yearly --machine bound",
+	"device-yearly --machine any",
+	"scan",
+	"scan --slot-ceiling 500",
+	"scan --standby quorum",
+	"scan --credit 5",
+	"scan --every month",
+	"device-yearly --values MaxCores=16",
+	"device-yearly --updates-until 2027-12-31",
+	"concurrent-device --borrow 14d",
 }
 
-// TestLicensesOnServers imports license files of every release's tools on the server of every release.
-// testdata/licenses.txt shows whether it takes them and what they mean there. On today's server, a file must mean what
-// it meant on the server of its own release, unless its row ends in a reason. [FILE-6]
-func TestLicensesOnServers(t *testing.T) {
-	proof.Long(t)
-	dir := t.TempDir()
-	first, old := programsOf(t, license.Release1)
-	if !old {
-		return // programsOf has said why
-	}
-	first.must(t, dir, "muster-vendor", "keygen", "--vendor", "Acme Inc", "--out", "vendor.key")
-	servers, uuids := serverOfEachRelease(t, read(t, filepath.Join(dir, "vendor.key.pub")))
-	want := string(read(t, filepath.Join("testdata", "licenses.txt")))
-	reasons := reasonsIn(want)
+// recordedLicense is an entry of licenses.json. The file of the first one is 100.lic in licenses.tar.gz.
+type recordedLicense struct {
+	Terms string `json:"terms"`
+	Meant string `json:"meant"` // on the server of its own release
+	// Means is what the file means today, if that differs for a good reason.
+	Means  string `json:"means,omitempty"`
+	Reason string `json:"reason,omitempty"`
+}
 
-	var table strings.Builder
-	out := tabwriter.NewWriter(&table, 0, 0, 2, ' ', 0)
-	fmt.Fprint(out, "tool\tterms")
-	for r := license.Release1; r <= license.Today; r++ {
-		fmt.Fprintf(out, "\tserver %d", r)
-	}
-	for tool := license.Release1; tool <= license.Today; tool++ {
-		p, _ := programsOf(t, tool)
-		for i, f := range files {
-			if tool < f.since {
-				continue
+func licenseID(index int) string { return strconv.Itoa(100 + index) }
+
+// A license file of each release's tools means what it meant on the server of that release. [FILE-6]
+func TestLicensesKeepTheirMeaning(t *testing.T) {
+	withEach(t, "licenses.tar.gz", func(t *testing.T, r release) {
+		s := serverOn(unpack(t, r.file("licenses.tar.gz")))
+		s.serve(t, shifted(t))
+		for i, l := range readJSON[[]recordedLicense](t, r.file("licenses.json")) {
+			want := l.Meant
+			if l.Reason != "" {
+				want = l.Means
 			}
-			id := fmt.Sprintf("%d%02d", tool, i)
-			args := strings.Fields("draft --key vendor.key --organization 200001 --bindings key --product reader --quota 5000 --start 2026-01-01 --expiry " + testclock.FarDay + " -o draft.lic --license-id " + id + " " + f.terms)
-			os.Remove(filepath.Join(dir, "draft.lic"))
-			p.must(t, dir, "muster-vendor", args...)
-			var cells []string
-			for n, s := range servers {
-				os.Remove(filepath.Join(dir, "license.lic"))
-				p.must(t, dir, "muster-vendor", "activate", "--key", "vendor.key", "draft.lic", "-o", "license.lic", "--uuid", uuids[n])
-				cells = append(cells, s.meaning(t, id, f.terms, read(t, filepath.Join(dir, "license.lic"))))
-			}
-			row := fmt.Sprintf("%d\t%s", tool, strings.TrimPrefix(f.terms, "--charge-way "))
-			fmt.Fprintf(out, "\n%s\t%s", row, strings.Join(cells, "\t"))
-			if own, now := cells[tool-1], cells[license.Today-1]; own != now {
-				fmt.Fprint(out, reasonMark+reasons[row])
-				if reasons[row] == "" {
-					t.Errorf("tool %s means %q today, want %q as on its own server", row, now, own)
-				}
+			if got := s.meaning(t, licenseID(i), l.Terms); got != want {
+				t.Errorf("%s means %q, want %q", l.Terms, got, want)
 			}
 		}
-	}
-	fmt.Fprintln(out)
-	if err := out.Flush(); err != nil {
-		t.Fatal(err)
-	}
-	if got := table.String(); got != want {
-		t.Errorf("licenses have another meaning:\n%s\nwant:\n%s", got, want)
-	}
+	})
 }
 
-// reasonMark stands before the reason at the end of a row.
-const reasonMark = "  # "
-
-// reasonsIn returns the reasons of a table, by the first two cells of their rows with a tab between them.
-func reasonsIn(table string) map[string]string {
-	reasons := map[string]string{}
-	for _, m := range regexp.MustCompile(`(?m)^(\d+) +(.+?)  .*`+reasonMark+`(.*)$`).FindAllStringSubmatch(table, -1) {
-		reasons[m[1]+"\t"+m[2]] = m[3]
-	}
-	return reasons
-}
-
-// serverOfEachRelease starts servers that trust a key.
-func serverOfEachRelease(t *testing.T, key []byte) (servers []*server, uuids []string) {
+// recordLicenses keeps an empty server with license files for it, and records what they mean there.
+func recordLicenses(t *testing.T, p programs, r release) {
 	t.Helper()
-	for r := license.Release1; r <= license.Today; r++ {
-		p, _ := programsOf(t, r)
-		s := &bench.Server{Dir: t.TempDir()}
-		write(t, s.VendorKey(), key)
-		if err := s.Restart(bench.ServerOptions{Binary: p.path("muster"), CPU: -1, Stderr: os.Stderr}); err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(s.Kill)
-		server := &server{s, p, ""}
-		var is struct{ UUID string }
-		if _, text := server.port(t).get(t, "/api/v1/server"); json.Unmarshal(text, &is) != nil {
-			t.Fatalf("%s", text)
-		}
-		servers, uuids = append(servers, server), append(uuids, is.UUID)
+	s, keys := serverOn(t.TempDir()), t.TempDir()
+	p.must(t, keys, "muster-vendor", "keygen", "--vendor", "Acme Inc", "--out", "vendor.key")
+	write(t, s.VendorKey(), read(t, filepath.Join(keys, "vendor.key.pub")))
+	s.serve(t, p)
+	var is struct{ UUID string }
+	s.port(t).asMachine(t).must(t, "GET", "server", "", &is)
+	check(t, s.Stop(time.Minute))
+	const draft = "draft --key vendor.key --organization 200001 --bindings key --product reader --quota 5000 " +
+		"--start 2026-01-01 --expiry %s --license-id %s -o %[2]s.draft --charge-way %s"
+	var list []recordedLicense
+	for i, terms := range licenseTerms {
+		id := licenseID(i)
+		p.must(t, keys, "muster-vendor", strings.Fields(fmt.Sprintf(draft, testclock.FarDay, id, terms))...)
+		p.must(t, keys, "muster-vendor", "activate", "--key", "vendor.key", "--uuid", is.UUID, id+".draft", "-o", filepath.Join(s.Dir, id+".lic"))
+		list = append(list, recordedLicense{Terms: terms})
 	}
-	return servers, uuids
+	pack(t, s.Dir, r.file("licenses.tar.gz"))
+	s.serve(t, p)
+	for i := range list {
+		list[i].Meant = s.meaning(t, licenseID(i), list[i].Terms)
+	}
+	writeJSON(t, r.file("licenses.json"), list)
 }
 
 // meaning is what a license file is worth on a server: for how many days a device works offline, whether its seat is free
 // when it gives it back, whether a copy on another machine is served, and how many of 1200 scans in a moment count.
-func (s *server) meaning(t *testing.T, id, terms string, text []byte) string {
+func (s *server) meaning(t *testing.T, id, terms string) string {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	var imported struct{ Project string }
+	text := read(t, filepath.Join(s.Dir, id+".lic"))
 	answer, err := s.Send(ctx, "POST", "/api/v1/license-files?project=new&name="+id, "text/plain", text)
-	if err != nil && strings.Contains(err.Error(), "is not a field that this version") {
-		return "refused"
-	}
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -173,7 +129,7 @@ func (s *server) meaning(t *testing.T, id, terms string, text []byte) string {
 	}
 	lasts := fmt.Sprintf("%d days", (s.lasts(t, message, &a)+43_200)/86_400)
 	next := protocol.Request{UUID: uuid, Stream: a.Stream, Token: a.Token, Item: a.Item, Seq: 1, Tag: 2}
-	if way, _, _ := strings.Cut(strings.TrimPrefix(terms, "--charge-way "), " "); way == license.Scan.String() {
+	if way, _, _ := strings.Cut(terms, " "); way == license.Scan.String() {
 		next.Kind, next.Lines = protocol.KindReport, []protocol.Line{{Slot: uint32(a.Time / 1000 / protocol.SlotSeconds), Count: 1200}}
 		if reported := d.say(protocol.AppendRequest(nil, &next)); reported.Kind != protocol.KindAccepted {
 			return fmt.Sprintf("answered %d %d", reported.Kind, reported.Code)

@@ -5,25 +5,16 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"flag"
-	"fmt"
 	"io"
 	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"sync"
 	"testing"
 
 	"muster/bench"
-	"muster/internal/testing/proof"
 	"muster/license"
-)
-
-var (
-	record = flag.String("record", "", "make the folder of this release")
-	commit = flag.String("today", "", "a commit whose programs take the place of this tree's: to record it, or to see a test fail")
 )
 
 // programs are those of a release, or today's.
@@ -56,60 +47,14 @@ func (p programs) must(t *testing.T, dir, program string, args ...string) string
 	return strings.TrimSpace(string(out))
 }
 
-// buildIn builds packages of a source tree into a directory.
-func buildIn(dir, tree string, packages ...string) error {
-	build := exec.Command("go", append([]string{"build", "-o", dir + string(filepath.Separator)}, packages...)...)
-	build.Dir, build.Env = tree, proof.BuildEnv()
-	if out, err := build.CombinedOutput(); err != nil {
-		return fmt.Errorf("go build %v: %w\n%s", packages, err, out)
-	}
-	return nil
-}
-
-// todaysDir is where today's programs are.
-var todaysDir string
-
-// todaysTree has the sources of today's programs.
-var todaysTree = filepath.Join("..", "..", "..")
-
-// today are the programs of this tree, built once.
-var today = sync.OnceValues(func() (p programs, err error) {
-	p.dir = todaysDir
-	return p, buildIn(p.dir, todaysTree, "./cmd/muster", "./cmd/muster-vendor")
-})
-
-func todays(t *testing.T) programs {
-	t.Helper()
-	p, err := today()
-	if err != nil {
-		t.Fatal(err)
-	}
-	return p
-}
-
-func TestMain(m *testing.M) {
-	flag.Parse()
-	var err error
-	if todaysDir, err = os.MkdirTemp("", "muster-released-"); err != nil {
-		panic(err)
-	}
-	if *commit != "" {
-		todaysTree = filepath.Join(todaysDir, "sources")
-		if err := export(*commit, todaysTree); err != nil {
-			panic(err)
-		}
-	}
-	code := proof.SlowMain(m)
-	os.RemoveAll(todaysDir)
-	os.Exit(code)
-}
-
 // server is one that runs, with how to ask it.
 type server struct {
 	*bench.Server
 	programs
-	project string
 }
+
+// firstProject has the first license of each server in these tests.
+const firstProject = "200001-100001"
 
 func (s *server) port(t *testing.T) port {
 	return port{s.URL, filepath.Join(s.DataDir(), "local.token")}
@@ -154,6 +99,13 @@ func (p port) get(t *testing.T, path string) (status int, body []byte) {
 		t.Fatal(err)
 	}
 	return answer.StatusCode, body
+}
+
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
 }
 
 func read(t *testing.T, path string) []byte {

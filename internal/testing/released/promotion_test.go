@@ -11,7 +11,6 @@ import (
 	"muster/bench"
 	"muster/client"
 	"muster/internal/testing/proof"
-	"muster/license"
 )
 
 // operated is a cluster with its operator, who uses the command line.
@@ -179,25 +178,4 @@ func TestPromotionOnBothSides(t *testing.T) {
 	o.scan(10_000)
 	o.carryOver(main, standby)
 	o.mustCount(standby, 11_111)
-}
-
-// Release 0.3.0 let two promoted nodes serve side by side. The upgrade of one of them ends that. [HA-10]
-func TestUpgradeOfTwoPromotedNodes(t *testing.T) {
-	proof.Long(t)
-	t.Parallel()
-	before, _ := programsOf(t, license.Release4)
-	o, _, _ := startPair(t, before)
-	o.Kill()
-	o.promoteAlone(1, 10)
-	o.promoteAlone(0, 100)
-	o.check(o.Restart(0))
-	o.Upgrade(todays(t).path("muster"))
-	o.check(o.Restart(1))
-	winner, loser := o.untilOneYields()
-	t.Logf("node %s wins", bench.NodeName(winner))
-	o.Servers[loser].Kill()
-	o.check(o.Restart(loser)) // the export needs today's program
-	o.scan(1000)
-	o.carryOver(o.Servers[loser], o.Servers[winner])
-	o.mustCount(o.Servers[winner], 1111)
 }

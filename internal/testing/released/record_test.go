@@ -2,8 +2,10 @@ package released
 
 import (
 	"bytes"
-	"errors"
+	"cmp"
+	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -11,55 +13,76 @@ import (
 
 	"muster/bench"
 	"muster/internal/freeport"
-	"muster/internal/testing/proof"
 )
 
-// makeRelease makes the folder of a release, with programs that it builds of its sources.
-func makeRelease(t *testing.T, name string) {
+// TestEveryReleaseIsListed fails for a folder of testdata that no test would open. With -record, it adds a release
+// first: see "make keep".
+func TestEveryReleaseIsListed(t *testing.T) {
+	if *record != "" {
+		recordRelease(t, *record, cmp.Or(*commit, "HEAD"))
+	}
+	folders, err := filepath.Glob(filepath.Join("testdata", "[0-9]*"))
+	check(t, err)
+	var listed []string
+	for _, r := range releases(t) {
+		listed = append(listed, r.file())
+	}
+	slices.Sort(listed)
+	if !slices.Equal(listed, folders) {
+		t.Errorf("%s lists %v, want %v", releasesFile, listed, folders)
+	}
+}
+
+// recordRelease writes the folder of a release with the programs of a commit, and adds it to testdata/releases.txt.
+func recordRelease(t *testing.T, version, commit string) {
 	t.Helper()
-	tree, err := filepath.Abs(todaysTree)
-	if err != nil {
-		t.Fatal(err)
+	full, err := exec.Command("git", "rev-parse", "--short=8", commit).Output()
+	check(t, err)
+	r := release{version, strings.TrimSpace(string(full))}
+	if err := os.Mkdir(r.file(), 0o755); err != nil {
+		t.Fatalf("a release is recorded only once: %v", err)
 	}
-	p, dir, into := programs{t.TempDir()}, t.TempDir(), filepath.Join("testdata", name)
-	if _, err := os.Stat(into); !errors.Is(err, os.ErrNotExist) {
-		t.Fatalf("%s is there already (%v): what was released does not change", into, err)
-	}
-	if err := buildRecorder(p.dir, tree); err != nil {
-		t.Fatal(err)
-	}
+	p, tree := programs{t.TempDir()}, t.TempDir()
+	check(t, export(r.commit, tree))
+	p.buildWithRecorder(t, tree)
+	recordServer(t, p, tree, r.file())
+	recordDirectories(t, p, r)
+	recordLicenses(t, p, r)
+	recordActivation(t, p, r.file())
+	recordShop(t, p, r)
+	recordHome(t, p, r)
+	recordJava(t, p, javaDriver(t, tree), r)
+	write(t, releasesFile, fmt.Appendln(read(t, releasesFile), r.version, r.commit))
+}
+
+// recordServer keeps a server's backups, answers and messages, and the names that the release offers.
+func recordServer(t *testing.T, p programs, tree, into string) {
+	t.Helper()
+	dir := t.TempDir()
 	vendor := vendorOf(t, p, dir)
 	started, err := bench.StartServer(t.Context(), bench.ServerOptions{Binary: p.path("muster"), Dir: dir, CPU: -1, Stderr: os.Stderr, Vendor: vendor})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer started.Kill()
-	s := &server{started, p, "200001-100001"}
+	s := &server{started, p}
 
-	p.must(t, dir, "released-app", "leave", "spool", s.Key, s.VendorKey())
+	p.must(t, dir, "app", "leave", "spool", s.Key, s.VendorKey())
 	p.must(t, dir, "muster", "backup", "first.tar.zst", "--data", s.DataDir()) // so the data knows of a backup, as the answers do
 	p.must(t, dir, "muster", "backup", "backup.tar.zst", "--data", s.DataDir())
 	writeJSON(t, filepath.Join(into, "calls.json"), withoutPath(s.DataDir(), s.port(t).ask(t, s.port(t).calls(t))))
-	commands := surfaceOf(t, p, "muster")
-	writeJSON(t, filepath.Join(into, "commands.json"), withoutPath(s.DataDir(), s.runs(t, commandsOf(commands))))
+	writeJSON(t, filepath.Join(into, "commands.json"), withoutPath(s.DataDir(), s.runs(t, commandsOf(surfaceOf(t, p, "muster")))))
 	writeJSON(t, filepath.Join(into, "settings.json"), settingsOf(t, p))
 	talk := append([]string{s.Key, s.VendorKey()}, ways(t)...)
-	write(t, filepath.Join(into, "messages.json"), []byte(p.must(t, dir, "released-talk", talk...)+"\n"))
+	write(t, filepath.Join(into, "messages.json"), []byte(p.must(t, dir, "talk", talk...)+"\n"))
 	for from, to := range map[string]string{"backup.tar.zst": "backup.tar.zst", "license.lic": "license.lic", "vendor.key.pub": "vendor.pub"} {
 		write(t, filepath.Join(into, to), read(t, filepath.Join(dir, from)))
 	}
-	write(t, filepath.Join(into, "program", "main.go"), read(t, filepath.Join("testdata", "recorder", "app", "main.go")))
 	if err := os.CopyFS(filepath.Join(into, "spool"), os.DirFS(filepath.Join(dir, "spool"))); err != nil {
 		t.Fatal(err)
 	}
 	recordSurface(t, s, tree, filepath.Join(into, "surface"))
-	write(t, filepath.Join(into, "surface", "accepted"), nil)
-	if slices.Contains(commands, "muster cluster init") {
-		s.recordCluster(t, into)
-	}
-	if slices.Contains(surfaceOf(t, p, "muster-vendor"), "muster-vendor serve") {
-		recordActivation(t, p, into)
-	}
+	s.recordCluster(t, into)
 }
 
 // withoutPath keeps the path of the data directory out of recorded answers.
@@ -79,21 +102,6 @@ func (s *server) recordCluster(t *testing.T, into string) {
 	write(t, filepath.Join(into, "cluster.tar.zst"), read(t, filepath.Join(s.Dir, "cluster.tar.zst")))
 	calls := slices.DeleteFunc(s.port(t).calls(t), func(c call) bool { return !c.steady() })
 	writeJSON(t, filepath.Join(into, "cluster-calls.json"), s.port(t).ask(t, calls))
-}
-
-// buildRecorder builds the programs of a source tree, and those that record within it.
-func buildRecorder(dir, tree string) error {
-	packages := []string{"-trimpath", proof.Unoptimized, "./cmd/muster", "./cmd/muster-vendor"}
-	for _, name := range []string{"app", "talk", "crowd"} {
-		at := filepath.Join(tree, "cmd", "released-"+name)
-		defer os.RemoveAll(at)
-		text, err := os.ReadFile(filepath.Join("testdata", "recorder", name, "main.go"))
-		if err := errors.Join(err, os.MkdirAll(at, 0o755), os.WriteFile(filepath.Join(at, "main.go"), text, 0o644)); err != nil {
-			return err
-		}
-		packages = append(packages, "./cmd/released-"+name)
-	}
-	return buildIn(dir, tree, packages...)
 }
 
 // ways are the products of the license: one for each charge way.

@@ -1,105 +1,39 @@
 package released
 
 import (
-	"errors"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"muster/bench"
-	"muster/internal/freeport"
 )
 
-// releases are the folders of testdata.
-func releases(t *testing.T) (list []string) {
-	t.Helper()
-	found, err := filepath.Glob(filepath.Join("testdata", "[0-9]*"))
-	if err != nil || len(found) < 2 {
-		t.Fatalf("%d releases in testdata, %v", len(found), err)
-	}
-	return found
-}
-
-// TestReleases restores the data of each release and has its devices, programs and scripts
-// go on with today's server. [OPS-5] [FILE-6]
+// TestReleases restores the backup of each release, and goes on with its license file, its commands and the usage that
+// an application has left. [OPS-5] [FILE-6]
 func TestReleases(t *testing.T) {
-	if *record != "" {
-		makeRelease(t, *record)
-	}
-	for _, release := range releases(t) {
-		t.Run(filepath.Base(release), func(t *testing.T) {
-			s := restored(t, release, "backup.tar.zst")
-			s.imports(t, release)
-			calls := readJSON[[]call](t, filepath.Join(release, "calls.json"))
-			accepted := acceptedOf(t, release)
-			holds(t, accepted, calls, s.port(t).ask(t, slices.Clone(calls)))
-			commands := readJSON[[]call](t, filepath.Join(release, "commands.json"))
-			holds(t, accepted, commands, s.runs(t, slices.Clone(commands)))
-			s.converse(t, readJSON[[]exchange](t, filepath.Join(release, "messages.json")))
-			s.unsent(t, release)
-		})
-	}
+	withEach(t, "backup.tar.zst", func(t *testing.T, r release) {
+		s, _ := openBackup(t, r, shifted(t))
+		s.imports(t, r)
+		commands := readJSON[[]call](t, r.file("commands.json"))
+		holds(t, r.accepted(t), commands, s.runs(t, slices.Clone(commands)))
+		s.unsent(t, r)
+	})
 }
 
-// acceptedOf are the lines of what changed on purpose; a # begins a comment.
-func acceptedOf(t *testing.T, release string) []string {
-	t.Helper()
-	return strings.Split(string(read(t, filepath.Join(release, "surface", "accepted"))), "\n")
-}
-
-// TestClusters restores a node of a cluster of each release that has them. [OPS-5] [HA-7]
-func TestClusters(t *testing.T) {
-	for _, release := range releases(t) {
-		if _, err := os.Stat(filepath.Join(release, "cluster.tar.zst")); errors.Is(err, os.ErrNotExist) {
-			continue
-		}
-		t.Run(filepath.Base(release), func(t *testing.T) {
-			s := restored(t, release, "cluster.tar.zst")
-			calls := readJSON[[]call](t, filepath.Join(release, "cluster-calls.json"))
-			holds(t, acceptedOf(t, release), calls, s.port(t).ask(t, slices.Clone(calls)))
-		})
-	}
-}
-
-// restored starts today's server on a backup of a release, with the settings and the time of then.
-func restored(t *testing.T, release, file string) *server {
-	t.Helper()
-	p, dir := atRecording(t, release), t.TempDir()
-	started := &bench.Server{Dir: dir}
-	write(t, started.VendorKey(), read(t, filepath.Join(release, "vendor.pub")))
-	backup, err := filepath.Abs(filepath.Join(release, file))
-	if err != nil {
-		t.Fatal(err)
-	}
-	p.must(t, dir, "muster", "restore", backup, "--data", started.DataDir(), "--vendor-key", started.VendorKey(), "--yes")
-	if strings.HasPrefix(file, "cluster") {
-		at := freeport.Must(t)
-		p.must(t, dir, "muster", "cluster", "recover", "--name", "a", "--address", at, "--listen", at, "--data", started.DataDir())
-	}
-	settings := readJSON[[]string](t, filepath.Join(release, "settings.json"))
-	if err := started.Restart(bench.ServerOptions{Binary: p.path("muster"), CPU: -1, Stderr: os.Stderr, Args: settings}); err != nil {
-		t.Fatalf("with the settings %v: %v", settings, err)
-	}
-	t.Cleanup(started.Kill)
-	s := &server{started, p, "200001-100001"}
-	for end := time.Now().Add(time.Minute); ; { // a node of a cluster has to be elected first
-		key, code := p.run(t, dir, "muster", "key", s.project, "--data", s.DataDir())
-		if s.Key = strings.TrimSpace(string(key)); code == 0 {
-			return s
-		}
-		if time.Now().After(end) {
-			t.Fatalf("muster key: %s", key)
-		}
-	}
+// Today's server answers the messages of a release's devices as that release did.
+func TestMessages(t *testing.T) {
+	withEach(t, "messages.json", func(t *testing.T, r release) {
+		s, _ := openBackup(t, r, shifted(t))
+		s.converse(t, readJSON[[]exchange](t, r.file("messages.json")))
+	})
 }
 
 // imports has the vendor's tools and the server read the license file of the release. [FILE-3]
-func (s *server) imports(t *testing.T, release string) {
+func (s *server) imports(t *testing.T, r release) {
 	t.Helper()
-	file, err := filepath.Abs(filepath.Join(release, "license.lic"))
+	file, err := filepath.Abs(r.file("license.lic"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -109,19 +43,16 @@ func (s *server) imports(t *testing.T, release string) {
 	}
 }
 
-// unsent has the release's application send what it had left on disk: all of it, once.
-func (s *server) unsent(t *testing.T, release string) {
+// unsent sends the usage that the release's application has left on disk: all of it, once.
+func (s *server) unsent(t *testing.T, r release) {
 	t.Helper()
-	if err := buildShifted(s.Dir, ".", "./"+filepath.ToSlash(filepath.Join(release, "program"))); err != nil {
-		t.Fatalf("a program for the Go packages of the release does not build: %v", err)
-	}
 	spool := filepath.Join(s.Dir, "spool")
-	if err := os.CopyFS(spool, os.DirFS(filepath.Join(release, "spool"))); err != nil {
+	if err := os.CopyFS(spool, os.DirFS(r.file("spool"))); err != nil {
 		t.Fatal(err)
 	}
 	before := s.scans(t)
 	for range 2 {
-		programs{s.Dir}.must(t, s.Dir, "program", "send", spool, s.Key, s.VendorKey())
+		s.must(t, s.Dir, "app", "send", spool, s.Key, s.VendorKey())
 	}
 	if sent := s.scans(t) - before; sent != 3 {
 		t.Errorf("%d scans were sent of 3 that the application had on disk", sent)
@@ -140,41 +71,34 @@ func (s *server) scans(t *testing.T) uint64 {
 // TestSurface holds the names of everything that a release offers against today's: commands,
 // flags, API, metrics and SDKs. What is gone on purpose stands in the file accepted.
 func TestSurface(t *testing.T) {
-	s := restored(t, releases(t)[0], "backup.tar.zst")
-	s.converse(t, readJSON[[]exchange](t, filepath.Join(releases(t)[0], "messages.json"))) // some metrics are there then
+	s, _ := openBackup(t, lastRelease(t), shifted(t))
+	s.converse(t, readJSON[[]exchange](t, lastRelease(t).file("messages.json"))) // some metrics are there then
 	// Those of backups would come only after a minute.
 	s.port(t).get(t, "/api/v1/backups")
-	now := surfaces(t, s, filepath.Join("..", "..", ".."))
-	for _, release := range releases(t) {
-		accepted := acceptedOf(t, release)
+	now := surfaces(t, s, todaysTree)
+	withEach(t, "surface", func(t *testing.T, r release) {
+		accepted := r.accepted(t)
 		for name, lines := range now {
-			was := surfaceLines(t, release, name)
-			if was == nil {
-				continue // the release had none yet
-			}
+			was := surfaceLines(t, r, name)
 			if api, found := strings.CutSuffix(name, requiredSuffix); found {
-				for _, line := range newlyRequired(lines, was, surfaceLines(t, release, api)) {
-					t.Errorf("requests that were written for %s may lack %q, which the description of the %s now requires", filepath.Base(release), line, api)
+				for _, line := range newlyRequired(lines, was, surfaceLines(t, r, api)) {
+					t.Errorf("requests of this release may lack %q, which the description of the %s now requires", line, api)
 				}
 				continue
 			}
 			for _, line := range was {
 				if _, there := slices.BinarySearch(lines, line); !there && !slices.Contains(accepted, line) && !strings.HasPrefix(line, "usage: ") {
-					t.Errorf("%s had %q (%s), and it is gone", filepath.Base(release), line, name)
+					t.Errorf("%q (%s) is gone", line, name)
 				}
 			}
 		}
-	}
+	})
 }
 
-// surfaceLines is a list that a release offers, nil if it had none.
-func surfaceLines(t *testing.T, release, name string) []string {
+// surfaceLines is a list that a release offers.
+func surfaceLines(t *testing.T, r release, name string) []string {
 	t.Helper()
-	path := filepath.Join(release, "surface", name)
-	if _, err := os.Stat(path); errors.Is(err, os.ErrNotExist) {
-		return nil
-	}
-	return strings.Split(strings.TrimSuffix(string(read(t, path)), "\n"), "\n")
+	return strings.Split(strings.TrimSuffix(string(read(t, r.file("surface", name))), "\n"), "\n")
 }
 
 // newlyRequired are the inputs that an API requires and a release did not, in requests that the release offered. An

@@ -84,7 +84,7 @@ func (u *upgrade) useFunctions(l usedLicense) {
 		"url":  n.url, "port": n.mailPort, "fingerprint": n.fingerprint, "sold": sold, "link": fieldOf(sale, "link"),
 		"vendor": url.QueryEscape(fieldOf(file, "vendor")), "undo": "1",
 	}}
-	for _, f := range functions {
+	for _, f := range u.functions {
 		r.use(f)
 	}
 	u.reported[l.id+"/scan"] += 100 // the disputed ones are accepted
@@ -112,7 +112,7 @@ func (r *round) fill(text string) string {
 	})
 }
 
-// use expects a function to work if the nodes know it, and else to be refused with the advice to upgrade.
+// use expects a function to work.
 func (r *round) use(f function) {
 	r.t.Helper()
 	var status int
@@ -122,25 +122,20 @@ func (r *round) use(f function) {
 		status, answer = r.send(f)
 		inDoubt = inDoubt || status == http.StatusServiceUnavailable
 		lags := status == http.StatusUnauthorized // this node does not have the session yet
-		unreachable := r.oldest >= f.all && strings.Contains(string(answer), "or can't be reached")
+		unreachable := strings.Contains(string(answer), "or can't be reached")
 		if status == http.StatusServiceUnavailable || lags || unreachable {
 			return fmt.Errorf("%d %s", status, answer)
 		}
 		return nil
 	})
 	switch works := status < http.StatusBadRequest; {
-	case works && r.oldest < f.all:
-		r.t.Errorf("%s %s works beside a node of %s, want a refusal", f.route, f.body, r.oldest)
 	case works && f.gives != "":
 		r.values["given"] = fieldOf(answer, f.gives)
 	case works && f.path != "":
 		f.path = r.fill(f.path)
 		r.changes[f] = r.fill(f.shows)
-	case works, inDoubt:
-	case r.oldest >= f.all && r.leaderRuns(f.leader):
-		r.t.Errorf("%s %s beside a node of %s: %s, want success", f.route, f.body, r.oldest, answer)
-	case !strings.Contains(string(answer), "upgrade all"):
-		r.t.Errorf("%s %s beside a node of %s: %s, want the advice to upgrade", f.route, f.body, r.oldest, answer)
+	case !works && !inDoubt:
+		r.t.Errorf("%s %s: %s, want success", f.route, f.body, answer)
 	}
 }
 
@@ -174,11 +169,6 @@ func (r *round) send(f function) (status int, body []byte) {
 	return answer.StatusCode, body
 }
 
-// leaderRuns reports whether the leader runs a release or a newer one.
-func (u *upgrade) leaderRuns(r license.Release) bool {
-	return u.oldest >= r || u.Leader(u.ctx) < u.upgraded
-}
-
 // keepsChanges checks that the first node still shows what the functions of all rounds have changed.
 func (u *upgrade) keepsChanges() {
 	u.t.Helper()
@@ -190,7 +180,7 @@ func (u *upgrade) keepsChanges() {
 		kept := proof.Eventually(ctx, func() bool {
 			answer, err = u.call(0, "GET", "/api/v1"+f.path, "")
 			answer = bytes.Join(bytes.Fields(answer), nil)
-			return strings.Contains(string(answer), want) || err != nil && !u.leaderRuns(f.leader)
+			return strings.Contains(string(answer), want)
 		})
 		if !kept {
 			u.t.Fatalf("after %s, %s shows %s, %v; want %s", f.route, f.path, answer, err, want)
@@ -198,26 +188,19 @@ func (u *upgrade) keepsChanges() {
 	}
 }
 
-// waitsAndBorrows takes an item's only seat, as a loan if the nodes know loans. A second device asks to wait.
+// waitsAndBorrows borrows an item's only seat. A second device asks to wait.
 func (u *upgrade) waitsAndBorrows(id string) {
 	u.t.Helper()
-	item := append(itemOf(license.Server, "1"), license.Field{Name: "Tolerance", Value: "0"})
+	item := append(itemOf(license.Server, "1"), license.Field{Name: "Tolerance", Value: "0"}, license.Field{Name: "Borrow", Value: "14d"})
 	first, second := checkInFor(license.Server), checkInFor(license.Server)
+	first.BorrowUntil = uint64(time.Now().Add(48 * time.Hour).Unix())
 	second.Wait = 60
-	known := u.oldest >= license.Release4
-	if known {
-		item = append(item, license.Field{Name: "Borrow", Value: "14d"})
-		first.BorrowUntil = uint64(time.Now().Add(48 * time.Hour).Unix())
-	}
-	l, _ := u.imports(0, id, [][]license.Field{item}, license.Release1)
-	holder := u.newDevice()
+	l, holder := u.imports(0, id, [][]license.Field{item}), u.newDevice()
 	if a := u.checkIn(l.key, holder, first); a.Kind != protocol.KindGranted {
 		u.t.Errorf("license %s: a device is answered %+v, want a grant", id, a)
 	}
-	if known {
-		u.changes[function{route: "a loan", path: "/devices/" + holder.String()}] = "borrowedUntil"
-	}
-	if a := u.checkIn(l.key, u.newDevice(), second); a.Code != protocol.LimitExceeded || known != (a.QueuePosition == 1) {
-		u.t.Errorf("beside a node of %s, a device is answered %+v; want a place in the queue: %v", u.oldest, a, known)
+	u.changes[function{route: "a loan", path: "/devices/" + holder.String()}] = "borrowedUntil"
+	if a := u.checkIn(l.key, u.newDevice(), second); a.Code != protocol.LimitExceeded || a.QueuePosition != 1 {
+		u.t.Errorf("license %s: a device is answered %+v, want the first place in the queue", id, a)
 	}
 }

@@ -30,7 +30,7 @@ var comments = regexp.MustCompile(`(?s:/\*.*?\*/)|[ \t]*(?://|#: )[^\n]*`)
 func sdkLines(t *testing.T, tree string) (list []string) {
 	t.Helper()
 	for _, sdk := range sdks {
-		files, err := filepath.Glob(filepath.Join(tree, sdk.files)) // none: the release had no such SDK yet
+		files, err := filepath.Glob(filepath.Join(tree, sdk.files))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -3,7 +3,6 @@ package released
 import (
 	"encoding/json"
 	"maps"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -160,9 +159,7 @@ func surfaces(t *testing.T, s *server, tree string) map[string][]string {
 		"metrics":  metricLines(metrics), "sdks": sdkLines(t, tree),
 	}
 	apis := map[string]port{"api": s.port(t)}
-	if slices.Contains(all["commands"], "muster-vendor serve") {
-		apis["activation-api"], apis["customers-api"] = startActivation(t, s.programs, t.TempDir())
-	}
+	apis["activation-api"], apis["customers-api"] = startActivation(t, s.programs, t.TempDir())
 	for name, api := range apis {
 		_, document := api.get(t, "/api/v1/openapi.json")
 		all[name], all[name+requiredSuffix] = apiLines(t, document)
@@ -178,13 +175,6 @@ func recordSurface(t *testing.T, s *server, tree, into string) {
 	t.Helper()
 	for name, lines := range surfaces(t, s, tree) {
 		write(t, filepath.Join(into, name), []byte(strings.Join(lines, "\n")+"\n"))
-	}
-	absolute, err := filepath.Abs(into)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if out, err := exec.Command("./apidiff.sh", "write", tree, absolute).CombinedOutput(); err != nil {
-		t.Fatalf("apidiff: %v\n%s", err, out)
 	}
 }
 

@@ -1,14 +1,11 @@
 package released
 
 import (
+	"encoding/json"
 	"fmt"
 	"path/filepath"
 	"strings"
 	"testing"
-
-	"muster/internal/testing/proof"
-	"muster/internal/testing/testclock"
-	"muster/license"
 )
 
 const yearlySeats = `{"ItemId": "seats", "Product": "reader", "ChargeWay": "device-yearly", "Quota": 30}`
@@ -32,14 +29,10 @@ var shopOrders = []string{
 // shop is an activation server as the vendor's scripts use it.
 type shop struct{ apiCaller }
 
-// withShop runs steps while the activation server of a release serves a directory.
-func withShop(t *testing.T, r license.Release, dir string, steps func(*testing.T, shop)) {
+// withShop runs steps while an activation server serves a directory.
+func withShop(t *testing.T, p programs, dir string, steps func(*testing.T, shop)) {
 	t.Helper()
-	p, old := programsOf(t, r)
-	if !old && r != license.Today {
-		t.Skip("it needs git's history")
-	}
-	t.Run(r.String(), func(t *testing.T) { // the server ends with it
+	t.Run("serving", func(t *testing.T) { // the server ends with it
 		staff, _ := startActivation(t, p, dir)
 		steps(t, shop{staff.asMachine(t)})
 	})
@@ -59,7 +52,7 @@ func (s shop) sell(t *testing.T, orders ...string) (terms string) {
 	const common = `{"customer": {"name": "Customer"}, "firstDay": "%[1]s-01-01", "lastDay": "%[1]s-01-20", %[2]s}`
 	for _, order := range orders {
 		var sold struct{ Items []map[string]string }
-		s.must(t, "POST", "entitlements", fmt.Sprintf(common, testclock.FarYear, order), &sold)
+		s.must(t, "POST", "entitlements", fmt.Sprintf(common, salesYear, order), &sold)
 		terms += fmt.Sprintln(sold.Items)
 	}
 	return terms
@@ -72,84 +65,58 @@ func (s shop) checkBound(t *testing.T, order string, want bool) {
 	}
 }
 
-// The templates of each release sell the same terms after the upgrade, and after the next deployment. [FILE-6]
-func TestTemplatesSellTheSame(t *testing.T) {
-	proof.Long(t)
-	for release := license.Release2; release < license.Today; release++ {
-		dir, want := t.TempDir(), ""
-		withShop(t, release, dir, func(t *testing.T, s shop) {
-			s.deploy(t)
-			want = s.sell(t, shopOrders...)
-		})
-		withShop(t, license.Today, dir, func(t *testing.T, s shop) {
-			for _, after := range []string{"the upgrade", "a deployment"} {
-				if got := s.sell(t, shopOrders...); got != want {
-					t.Errorf("after %s, templates of %s sell\n%swant\n%s", after, release, got, want)
-				}
-				s.deploy(t)
-			}
-			s.must(t, "PUT", "templates/new", shopTemplates["seats"], nil)
-			s.checkBound(t, `"template": "new"`, release == license.Release3)
-			s.checkBound(t, `"items": [`+yearlySeats+`]`, release == license.Release3)
-		})
+// checkTemplates wants stored templates to sell the recorded terms, also after the next deployment.
+func (s shop) checkTemplates(t *testing.T, r release, want string) {
+	t.Helper()
+	for _, after := range []string{"the upgrade", "a deployment"} {
+		if got := s.sell(t, shopOrders...); got != want {
+			t.Errorf("after %s, the templates sell\n%swant\n%s", after, got, want)
+		}
+		s.deploy(t)
+	}
+	s.must(t, "PUT", "templates/new", shopTemplates["seats"], nil)
+	s.checkBound(t, `"template": "new"`, r == bindingRelease)
+	s.checkBound(t, `"items": [`+yearlySeats+`]`, r == bindingRelease)
+}
+
+// bindingRelease bound new items to machines by default. OfflineFor without FreeCap had no effect in it.
+var bindingRelease = release{"0.3.0-pre2", "e7f8a17"}
+
+const offlineOrder = `"template": "seats", "terms": {"OfflineFor": "3d"},
+	"items": [{"ItemId": "scans", "Product": "reader", "ChargeWay": "scan", "Quota": 9}]`
+
+// checkOfflineTime wants OfflineFor to keep its effect, or the lack of one, in a renewal and in the next sale.
+func (s shop) checkOfflineTime(t *testing.T, r release) {
+	t.Helper()
+	want := 2 // items with the term
+	if r == bindingRelease {
+		want = 1 // the scans
+	}
+	var renewal struct {
+		Entitlement struct{ Items json.RawMessage }
+	}
+	s.must(t, "PATCH", "entitlements/offline", `{"months": 12}`, &renewal)
+	renewed := strings.Count(string(renewal.Entitlement.Items), "OfflineFor")
+	sold := strings.Count(s.sell(t, offlineOrder), "OfflineFor")
+	if renewed != want || sold != want {
+		t.Errorf("OfflineFor is in %d renewed and %d sold items, want %d", renewed, sold, want)
 	}
 }
 
-// Templates of 0.3.0-pre2 bind again after an upgrade by way of 0.3.0. Those that were written under 0.3.0 stay
-// unbound.
+// Templates of 0.3.0-pre2 bind again after an upgrade by way of 0.3.0. The templates "changed" and "new" were written
+// under 0.3.0, and stay unbound. [FILE-6]
 func TestTemplatesBindAgain(t *testing.T) {
-	proof.Long(t)
-	dir := t.TempDir()
-	withShop(t, license.Release3, dir, func(t *testing.T, s shop) {
-		s.deploy(t)
-		s.must(t, "PUT", "templates/changed", shopTemplates["trial"], nil)
-	})
-	withShop(t, license.Release4, dir, func(t *testing.T, s shop) {
-		s.deploy(t)
-		s.must(t, "PUT", "templates/changed", shopTemplates["seats"], nil)
-		s.must(t, "PUT", "templates/new", shopTemplates["seats"], nil)
-	})
-	withShop(t, license.Today, dir, func(t *testing.T, s shop) {
+	dir := unpack(t, bindingRelease.file("shop-after-0.3.0.tar.gz"))
+	withShop(t, shifted(t), dir, func(t *testing.T, s shop) {
 		s.checkBound(t, `"template": "seats"`, true)
 		s.checkBound(t, `"items": [`+yearlySeats+`]`, true)
 		s.checkBound(t, `"template": "changed"`, false)
 		s.checkBound(t, `"template": "new"`, false)
+		s.checkOfflineTime(t, bindingRelease)
 	})
 }
 
-// OfflineFor without FreeCap had no effect in 0.3.0-pre2 alone. It gains none by a renewal or by the next sale, and
-// keeps its effect for the other releases. [FILE-6]
-func TestSoldOfflineTimeStays(t *testing.T) {
-	proof.Long(t)
-	const order = `"template": "seats", "terms": {"OfflineFor": "3d"},
-		"items": [{"ItemId": "scans", "Product": "reader", "ChargeWay": "scan", "Quota": 9}]`
-	for _, c := range []struct {
-		releases      []license.Release
-		renewed, sold int // items with the term; it always counts for the scans
-	}{
-		{[]license.Release{license.Release2}, 2, 2},
-		{[]license.Release{license.Release3}, 1, 1},
-		{[]license.Release{license.Release3, license.Release4}, 1, 1},
-	} {
-		dir := t.TempDir()
-		for i, release := range c.releases {
-			withShop(t, release, dir, func(t *testing.T, s shop) {
-				s.deploy(t)
-				s.sell(t, fmt.Sprintf(`"license": "L%d", %s`, i, order))
-			})
-		}
-		withShop(t, license.Today, dir, func(t *testing.T, s shop) {
-			_, renewal := s.try(t, "PATCH", "entitlements/L0", `{"months": 12}`)
-			renewed, sold := strings.Count(string(renewal), "OfflineFor"), strings.Count(s.sell(t, order), "OfflineFor")
-			if renewed != c.renewed || sold != c.sold {
-				t.Errorf("after %v: OfflineFor in %d renewed and %d sold items, want %d and %d",
-					c.releases, renewed, sold, c.renewed, c.sold)
-			}
-		})
-	}
-}
-
-// Commands that bound new items in 0.3.0-pre2 say when they leave one unbound, and how to bind it.
+// Commands say when they leave a new item unbound, and how to bind it.
 func TestUnboundItemsAreNamed(t *testing.T) {
 	p, dir := todays(t), t.TempDir()
 	staff, _ := startActivation(t, p, dir)
@@ -164,7 +131,6 @@ func TestUnboundItemsAreNamed(t *testing.T) {
 		{"revise --key vendor.key --add-from more.yaml draft.lic", "Machine: bound"},
 		{"trial" + item, "--machine bound"},
 		{"trial --machine any" + item, ""},
-		{"trial --for 0.2.0" + item, ""},
 		{sale, "--term Machine=bound"},
 		{sale + " --term Machine=bound", ""},
 	} {

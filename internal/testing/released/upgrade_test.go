@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -16,7 +15,6 @@ import (
 	"muster/bench"
 	"muster/client"
 	"muster/internal/testing/proof"
-	"muster/license"
 )
 
 // upgradeDevices are under load while servers are upgraded: half of them have seats, and the others scan.
@@ -33,79 +31,64 @@ func upgradeServer(t *testing.T, p programs) bench.ServerOptions {
 	}
 }
 
-// TestUpgradeOfServer upgrades a server of each release under the same command line. Its devices are served on, each
-// scan counts once, and there is a way back. [OPS-5]
+// TestUpgradeOfServer upgrades a server of the last release under the same command line. Its devices are served on,
+// each scan counts once, and there is a way back. [OPS-5]
 func TestUpgradeOfServer(t *testing.T) {
 	proof.Long(t)
-	for _, from := range origins() {
-		t.Run(from.commit, func(t *testing.T) {
-			was, old := from.programs(t)
-			o := upgradeServer(t, was)
-			now := todays(t).path("muster")
-			ctx, cancel := context.WithTimeout(t.Context(), 4*time.Minute)
-			defer cancel()
-			s, err := bench.StartServer(ctx, o)
-			if err != nil {
-				t.Fatal(err)
-			}
-			t.Cleanup(func() { s.Kill() }) // the process of then
-			fleet, err := bench.NewFleet(ctx, s.Key, upgradeLoad())
-			if err != nil {
-				t.Fatal(err)
-			}
-			defer fleet.Close()
-			if err := fleet.CheckIn(ctx); err != nil {
-				t.Fatal(err)
-			}
-			run := func() {
-				load, stop := context.WithTimeout(ctx, time.Second)
-				defer stop()
-				if err := fleet.Run(load); err != nil {
-					t.Fatal(err)
-				}
-				told, counted, seats := uint64(0), uint64(0), uint64(0)
-				for _, i := range fleet.Told.Items() {
-					told += i.Uses
-				}
-				items, err := s.Counts(ctx)
-				if err != nil {
-					t.Fatal(err)
-				}
-				for _, i := range items {
-					counted, seats = counted+i.Usage.Uses, seats+i.Usage.Held
-				}
-				if counted != told || told == 0 || seats != upgradeDevices || fleet.Told.Refused.Load() > 0 {
-					t.Errorf("%d scans counted, %d were acknowledged; %d seats held, want %d; %d requests refused", counted, told, seats, upgradeDevices, fleet.Told.Refused.Load())
-				}
-			}
-			run()
-			if d, err := client.Check(ctx, client.CheckOptions{LicenseKey: s.Key}); err != nil || !d.OK {
-				t.Errorf("the check of an older server: %v\n%v", err, d)
-			}
-			o.Binary, o.Args = now, []string{"--project-passwords=auto"} // as the shipped settings have it
-			if err := errors.Join(s.Stop(30*time.Second), s.Restart(o), fleet.Reconnect(ctx)); err != nil {
-				t.Fatal(err)
-			}
-			run()
-			keepsPasswords(ctx, t, s, !old || from.release >= license.Release8)
-			if old {
-				u := newUpgrade(ctx, t, &bench.Cluster{Servers: []*bench.Server{s}})
-				u.useEverything(0, "300")
-				u.goesBack(was)
-			}
-		})
+	was := lastPrograms(t)
+	o := upgradeServer(t, was)
+	now := todays(t).path("muster")
+	ctx, cancel := context.WithTimeout(t.Context(), 4*time.Minute)
+	defer cancel()
+	s, err := bench.StartServer(ctx, o)
+	if err != nil {
+		t.Fatal(err)
 	}
-}
-
-// keepsPasswords checks that an upgrade changes no license key, nor whether new projects get a password. [PRJ-8]
-func keepsPasswords(ctx context.Context, t *testing.T, s *bench.Server, want bool) {
+	t.Cleanup(func() { s.Kill() }) // the process of then
+	fleet, err := bench.NewFleet(ctx, s.Key, upgradeLoad())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer fleet.Close()
+	if err := fleet.CheckIn(ctx); err != nil {
+		t.Fatal(err)
+	}
+	run := func() {
+		load, stop := context.WithTimeout(ctx, time.Second)
+		defer stop()
+		if err := fleet.Run(load); err != nil {
+			t.Fatal(err)
+		}
+		told, counted, seats := uint64(0), uint64(0), uint64(0)
+		for _, i := range fleet.Told.Items() {
+			told += i.Uses
+		}
+		items, err := s.Counts(ctx)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, i := range items {
+			counted, seats = counted+i.Usage.Uses, seats+i.Usage.Held
+		}
+		if counted != told || told == 0 || seats != upgradeDevices || fleet.Told.Refused.Load() > 0 {
+			t.Errorf("%d scans counted, %d were acknowledged; %d seats held, want %d; %d requests refused", counted, told, seats, upgradeDevices, fleet.Told.Refused.Load())
+		}
+	}
+	run()
+	if d, err := client.Check(ctx, client.CheckOptions{LicenseKey: s.Key}); err != nil || !d.OK {
+		t.Errorf("the check of an older server: %v\n%v", err, d)
+	}
+	o.Binary, o.Args = now, []string{"--project-passwords=auto"} // as the shipped settings have it
+	if err := errors.Join(s.Stop(30*time.Second), s.Restart(o), fleet.Reconnect(ctx)); err != nil {
+		t.Fatal(err)
+	}
+	run()
 	if d, err := client.Check(ctx, client.CheckOptions{LicenseKey: s.Key}); err != nil || !d.OK {
 		t.Errorf("the check of the earlier key: %v\n%v", err, d)
 	}
-	made, err := s.Send(ctx, "POST", "/api/v1/projects", "application/json", []byte(`{"name": "After the upgrade"}`))
-	if err != nil || !bytes.Contains(made, fmt.Appendf(nil, `"passwordSet": %t`, want)) {
-		t.Errorf("a new project: %v\n%s", err, made)
-	}
+	u := newUpgrade(ctx, t, &bench.Cluster{Servers: []*bench.Server{s}})
+	u.useEverything(0, "300")
+	u.goesBack(was)
 }
 
 // goesBack stops all nodes, and starts the older program on the first one's directory, in which every function was used.

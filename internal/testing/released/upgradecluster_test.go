@@ -14,76 +14,59 @@ import (
 	"muster/license"
 )
 
-// TestUpgrade upgrades a cluster node by node, from each release and main, while devices use it. After each node,
-// operators and devices use every function, under a new leader and under an old one. In between, the new leader is
-// killed. [HA-7] [HA-13]
+// TestUpgrade upgrades a cluster of the last release node by node, while devices use it. After each node, operators
+// and devices use every function, under a new leader and under an old one. In between, the new leader is killed.
+// [HA-7] [HA-13]
 func TestUpgrade(t *testing.T) {
 	proof.Long(t)
-	for _, from := range sampledOrigins() {
-		t.Run(from.commit, func(t *testing.T) {
-			release := from.release
-			p, old := from.programs(t)
-			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
-			defer cancel()
-			c := clusterOf(ctx, t, p, release)
-			defer c.Kill()
-			u := newUpgrade(ctx, t, c)
-			if old && release > license.Release1 {
-				u.oldest, u.upgraded = release, 0
-			}
-			var fleet *bench.Fleet
-			u.until("the fleet", func() (err error) { // a busy machine may cost the first leader its place
-				fleet, err = bench.NewFleet(ctx, c.Servers[0].Key, upgradeLoad())
-				return err
-			})
-			defer fleet.Close()
-			u.until("grants for all", func() error {
-				err := fleet.CheckIn(ctx)
-				if err != nil {
-					err = errors.Join(err, fleet.Failover(ctx))
-				}
-				return err
-			})
-			c.Upgrade(todays(t).path("muster"))
-			last := len(c.Servers) - 1
-			for node := u.upgraded; node <= last; node++ {
-				u.restartNode(node, fleet, func() error { return u.Servers[node].Stop(30 * time.Second) })
-				u.upgraded++
-				if node == last {
-					u.oldest = license.Today
-				}
-				u.work(node, fleet)
-				if node < last {
-					u.restartNode(node, fleet, func() error { u.Servers[node].Kill(); return nil })
-					u.work(last, fleet) // the old program
-				}
-				u.agrees(fleet)
-			}
-			leader := max(c.Leader(ctx), 0)
-			c.Servers[leader].Kill() // another one goes on with all that was counted
-			u.until("a new leader", func() error { return fleet.Failover(ctx) })
-			u.agrees(fleet)
-			if err := c.Restart(leader); err != nil {
-				t.Fatal(err)
-			}
-			u.work(leader, fleet) // with a state that it has read from its disk alone
-			u.agrees(fleet)
-			if old {
-				u.joinsOnlyIfItKnowsAll(p, from)
-				u.goesBack(p)
-			}
-		})
+	p := lastPrograms(t)
+	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
+	defer cancel()
+	c := startOperated(t, p, 3).Cluster
+	u := newUpgrade(ctx, t, c)
+	var fleet *bench.Fleet
+	u.until("the fleet", func() (err error) { // a busy machine may cost the first leader its place
+		fleet, err = bench.NewFleet(ctx, c.Servers[0].Key, upgradeLoad())
+		return err
+	})
+	defer fleet.Close()
+	u.until("grants for all", func() error {
+		err := fleet.CheckIn(ctx)
+		if err != nil {
+			err = errors.Join(err, fleet.Failover(ctx))
+		}
+		return err
+	})
+	c.Upgrade(todays(t).path("muster"))
+	last := len(c.Servers) - 1
+	for node := range c.Servers {
+		u.restartNode(node, fleet, func() error { return u.Servers[node].Stop(30 * time.Second) })
+		u.work(node, fleet)
+		if node < last {
+			u.restartNode(node, fleet, func() error { u.Servers[node].Kill(); return nil })
+			u.work(last, fleet) // the old program
+		}
+		u.agrees(fleet)
 	}
+	leader := max(c.Leader(ctx), 0)
+	c.Servers[leader].Kill() // another one goes on with all that was counted
+	u.until("a new leader", func() error { return fleet.Failover(ctx) })
+	u.agrees(fleet)
+	if err := c.Restart(leader); err != nil {
+		t.Fatal(err)
+	}
+	u.work(leader, fleet) // with a state that it has read from its disk alone
+	u.agrees(fleet)
+	u.goesBack(p)
 }
 
-// A cluster of 0.3.0-pre2 keeps that release's functions if a node is down during the whole upgrade.
+// A cluster keeps the functions of the last release if a node is down during the whole upgrade.
 func TestUpgradeWithNodeDown(t *testing.T) {
 	proof.Long(t)
-	p, _ := programsOf(t, license.Release3)
+	p := lastPrograms(t)
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
-	u := &upgrade{Cluster: clusterOf(ctx, t, p, license.Release3), t: t, ctx: ctx}
-	defer u.Kill()
+	u := &upgrade{Cluster: startOperated(t, p, 3).Cluster, t: t, ctx: ctx}
 	u.Kill()
 	u.Upgrade(todays(t).path("muster"))
 	if err := errors.Join(u.Restart(0), u.Restart(1)); err != nil {
@@ -95,48 +78,24 @@ func TestUpgradeWithNodeDown(t *testing.T) {
 	})
 }
 
-// clusterOf starts three nodes of a release. The first release had no clusters, so its server is upgraded first.
-func clusterOf(ctx context.Context, t *testing.T, p programs, r license.Release) *bench.Cluster {
-	t.Helper()
-	o := upgradeServer(t, p)
-	first, err := bench.StartServer(ctx, o)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { first.Kill() })
-	if r == license.Release1 {
-		o.Binary = todays(t).path("muster")
-		if err := errors.Join(first.Stop(30*time.Second), first.Restart(o)); err != nil {
-			t.Fatal(err)
-		}
-	}
-	c, err := bench.ClusterAround(ctx, first, o, 3)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return c
-}
-
 // upgrade is a cluster whose nodes are upgraded one by one.
 type upgrade struct {
 	*bench.Cluster
 	t        *testing.T
 	ctx      context.Context
-	oldest   license.Release // of its nodes
 	reported map[string]uint64
 	alone    []string // licenses that a single server alone may serve
 	steps    int
 	devices  int
 
-	upgraded   int // the nodes before this one run today's program
+	functions  []function // those that each round uses
 	neighbours *neighbours
 	changes    map[function]string // what the path of each function has to show
 }
 
-// newUpgrade begins with all nodes upgraded.
 func newUpgrade(ctx context.Context, t *testing.T, c *bench.Cluster) *upgrade {
 	return &upgrade{
-		Cluster: c, t: t, ctx: ctx, oldest: license.Today, upgraded: len(c.Servers), neighbours: startNeighbours(t),
+		Cluster: c, t: t, ctx: ctx, functions: functions, neighbours: startNeighbours(t),
 		reported: map[string]uint64{}, changes: map[function]string{},
 	}
 }
@@ -185,42 +144,6 @@ func (u *upgrade) problems() error {
 	return err
 }
 
-// joinsOnlyIfItKnowsAll adds an older node to the upgraded cluster, which has use by device. A main before 1.2.0 asks
-// like that release, so it is admitted. It can't read the state, and the status says to upgrade it.
-func (u *upgrade) joinsOnlyIfItKnowsAll(p programs, from origin) {
-	u.t.Helper()
-	u.Upgrade(p.path("muster"))
-	knows, err := from.release >= license.Release7, u.Join(u.ctx)
-	if admitted := knows || slices.Contains(mains, from); (err == nil) != admitted {
-		u.t.Errorf("a node of %s joins with the error %v; want it admitted: %v", from.commit, err, admitted)
-	}
-	if err != nil || knows {
-		return
-	}
-	says := func(words string) func() error {
-		return func() error {
-			status, err := u.Servers[0].Call(u.ctx, "GET", "/api/v1/cluster", nil)
-			if err == nil && !strings.Contains(string(status), words) {
-				err = fmt.Errorf("the status is %s", status)
-			}
-			return err
-		}
-	}
-	u.until("the advice to upgrade", says("go on with the upgrade"))
-	u.Upgrade(todays(u.t).path("muster"))
-	last := len(u.Servers) - 1
-	if err := errors.Join(u.Servers[last].Stop(30*time.Second), u.Restart(last)); err != nil {
-		u.t.Fatal(err)
-	}
-	u.until("the state on the new node", func() error {
-		items, err := u.Servers[last].Counts(u.ctx)
-		if err == nil && len(items) == 0 {
-			err = errors.New("it has no items")
-		}
-		return err
-	})
-}
-
 // until repeats f until it succeeds.
 func (u *upgrade) until(what string, f func() error) {
 	u.t.Helper()
@@ -239,7 +162,7 @@ func (u *upgrade) call(node int, method, path, body string) (answer []byte, err 
 			kind = "text/plain"
 		}
 		answer, err = u.Servers[node].Send(u.ctx, method, path, kind, []byte(body))
-		if err != nil && strings.Contains(err.Error(), "leader") && !strings.Contains(err.Error(), "older muster") {
+		if err != nil && strings.Contains(err.Error(), "leader") {
 			return err
 		}
 		return nil
@@ -259,8 +182,7 @@ func (u *upgrade) lead(leader int) {
 	})
 }
 
-// work changes the cluster through each node while one of them leads, and uses each charge way. Terms that a node does not
-// know are refused.
+// work changes the cluster through each node while one of them leads, and uses each charge way.
 func (u *upgrade) work(leader int, fleet *bench.Fleet) {
 	u.t.Helper()
 	u.lead(leader)
