@@ -53,7 +53,7 @@ func TestContainers(t *testing.T) {
 	m := boot(t, withDocker)
 	for _, name := range []string{
 		"prepare", "first_start", "back_up", "restore_first", "upgrade", "restore_again", "dashboards", "limit_memory",
-		"restore_released", "upgrade_released", "go_back", "without_compose", "cluster", "shop",
+		"without_compose", "cluster", "shop",
 	} {
 		if !t.Run(name, func(t *testing.T) { m.run(t, "./containers.sh "+name) }) {
 			return

@@ -202,68 +202,9 @@ limit_memory() {
 
 ready() { eventually docker exec muster /muster token list; }
 
-released_lines() { manual=~/released/docs printed INSTALL.md 'In a container' "$1" | sed 's/.(git rev-parse HEAD)/0123/'; }
-
-# start_released [OPTION...]: a new container by the start line of 1.1.0.
-start_released() {
-  docker stop muster && docker rm muster
-  released_lines 1 | grep 'docker run' | sed "s|--name muster|& $*|" | follow
-  ready
-}
-
-# 1.1.0 counts 7, is backed up, counts 5, is restored by its own manual, and counts 100.
-restore_released() {
-  stand_in_for_go released/built/muster
-  cd released && cp ~/acme.key.pub .
-  released_lines 1 | head -n 2 | follow
-  docker tag muster muster:1.1.0
-  ready
-  sign_license acme.lic
-  inside import - <acme.lic
-  inside address set tcp://guest:4808
-  inside key 200001-100001 >~/key
-  use 7
-  released_lines 2 | sed -n 1p | follow
-  use 5
-  released_lines 2 | sed -n 3p | follow
-  start_released -e MUSTER_DATA=/data/restored
-  use 100
-  counted 107
-}
-
-# The license needs the mounted key, and the image is built without BuildKit.
-upgrade_released() {
-  stand_in_for_go archive/muster archive/muster-vendor
-  (cd clone && printed reference/containers.md 'Without Compose' | head -n 1 | DOCKER_BUILDKIT=0 follow)
-  cd released
-  start_released -e MUSTER_DATA=/data/restored
-  counted 107
-  healthy
-  start_released
-  says 'uses the discarded data' inside status
-  docker stop muster && docker rm muster
-  cd ~/clone/deploy/docker
-  printed reference/containers.md 'A volume that was restored' | follow
-  restore backups/*
-  counted 107
-  healthy
-  docker compose down
-}
-
-go_back() {
-  cd released
-  says 'name /data with' refused docker run --rm -v muster:/data -e MUSTER_DATA=/data/restored muster
-  docker run --rm -v muster:/data muster restore /data/before-restore/1/restored/format-8.backup --replace --yes
-  docker tag muster muster:today && docker tag muster:1.1.0 muster
-  docker create --name muster muster
-  start_released
-  use 1
-  counted 108
-  docker tag muster:today muster
-  remove_all
-}
-
+# The image is built without BuildKit.
 without_compose() {
+  (cd clone && printed reference/containers.md 'Without Compose' | head -n 1 | DOCKER_BUILDKIT=0 follow)
   printed reference/containers.md 'Without Compose' | tail -n 1 | follow
   ready
   sign_license plain.lic

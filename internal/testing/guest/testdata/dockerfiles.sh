@@ -1,21 +1,16 @@
 #!/usr/bin/env bash
 # dockerfiles.sh FILE: writes a tar file with all that the guest with Docker needs: containers.sh, a release's archive,
-# what an image is built of in a clone of today and of 1.1.0, and the files of stand-ins for images that it can't pull.
+# what an image is built of in a clone, and the files of stand-ins for images that it can't pull.
 set -euo pipefail
-released=e0ba8572 # 1.1.0
 out=$(realpath "$1")
 cd "$(dirname "$0")/../../../.."
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-mkdir -p "$work"/{sources,files/{archive,clone,released/built,prometheus}}
+mkdir -p "$work"/files/{archive,clone,prometheus}
 
 deploy/papers.sh "$work/files/archive" linux/amd64
 go build -o "$work/files/archive/" ./cmd/muster ./cmd/muster-vendor
 git ls-files -z go.mod go.sum LICENSE.txt .dockerignore deploy | xargs -0 cp --parents -t "$work/files/clone"
-
-git archive $released | tar -x -C "$work/sources"
-go build -C "$work/sources" -o "$work/files/released/built/" ./cmd/muster
-git archive $released go.mod go.sum LICENSE.txt deploy docs | tar -x -C "$work/files/released"
 
 prometheus=$(command -v prometheus)
 # shellcheck disable=SC2046 # one argument for each library

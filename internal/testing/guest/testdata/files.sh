@@ -2,7 +2,6 @@
 # files.sh FILE: writes a tar file with all that the guest needs: released.deb, today.deb, the activation server
 # with its unit, the manual, procedures.sh, and the tests of the page "Sell online".
 set -euo pipefail
-released=df6643fe # 1.0.0
 archive=$(realpath "$1")
 cd "$(dirname "$0")/../../../.."
 work=$(mktemp -d)
@@ -15,7 +14,8 @@ package() {
   mv "$work"/muster_*.deb "$work/$2.deb"
 }
 
-git archive --prefix=released/ $released | tar -x -C "$work"
+released=$(awk 'END { print $2 }' internal/testing/released/testdata/releases.txt)
+git archive --prefix=released/ "$released" | tar -x -C "$work"
 package "$work/released" released
 package . today
 go build -o "$work/" ./cmd/muster-vendor
