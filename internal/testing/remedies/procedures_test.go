@@ -1,7 +1,9 @@
 package remedies
 
 import (
+	"os"
 	"os/exec"
+	"strings"
 	"testing"
 
 	"muster/internal/testing/proof"
@@ -88,24 +90,27 @@ func TestProcedures(t *testing.T) {
 	}
 }
 
-// TestUpgradeAndBack begins with the last release whose formats differ from today's.
+// TestUpgradeAndBack begins with the last release. A backup by that release stands for the one that a change of the
+// format leaves.
 func TestUpgradeAndBack(t *testing.T) {
 	proof.Long(t)
-	const old = "235858ce"
+	releases, err := os.ReadFile("../released/testdata/releases.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	words := strings.Fields(string(releases))
+	old := words[len(words)-1]
 	if exec.Command("git", "cat-file", "-e", old).Run() != nil {
 		t.Skip("it needs git's history")
 	}
 	upgrade := all(stopService, replacePrograms(today), startService)
-	emptyScene(t).take("the license server", all(on('a'), install(old), firstLicense, upgrade, countsOn(0),
-		stopService, replacePrograms(old), refused(startService), asPrinted("install/upgrade", "## Roll back"),
-		sudo("install programs/today/muster /usr/local/bin/new"), withoutSudo("new use 1 --key key --product App"),
-		nightlyBackup, upgrade, countsOn(1)))
+	emptyScene(t).take("the license server", all(on('a'), install(old), firstLicense, sudo("muster backup "+tuesday),
+		upgrade, countsOn(0), stopService, replacePrograms(old),
+		asPrinted("install/upgrade", "## Roll back", data+"format-4.backup", tuesday), use, nightlyBackup, upgrade, countsOn(1)))
 
 	restartVendor := sudo("systemctl restart muster-vendor")
-	emptyScene(t).take("the activation server", all(selling(old), replacePrograms(today), restartVendor, vendorBackup,
-		replacePrograms(old), refused(restartVendor), replacePrograms(today),
-		asPrinted("operate/backup", "### Restore the", "/backups/activation.db", "/var/lib/muster-vendor/format-5.backup",
-			"systemctl start muster-vendor", ""), replacePrograms(old), restartVendor,
+	emptyScene(t).take("the activation server", all(selling(old), vendorBackup, replacePrograms(today), restartVendor,
+		asPrinted("operate/backup", "### Restore the", "systemctl start muster-vendor", ""), replacePrograms(old), restartVendor,
 		sudo("muster-vendor entitlement show 1001"), replacePrograms(today), restartVendor, sellsOn))
 }
 
