@@ -9,6 +9,7 @@
 //	vendor.backup                    a backup of the activation server, with vendor-calls.json
 //	shop.tar.gz                      its directory, with templates and sales
 //	license.lic, vendor.pub          a license with an item of every charge way
+//	keys.tar.gz                      signing keys, with and without a passphrase
 //	licenses.tar.gz                  license files with various terms; licenses.json says what they mean
 //	spool, home.tar.gz, java.tar.gz  directories of applications with unsent usage: a chosen one, a default one, Java's
 //	settings.json, commands.json     settings of the server, and command lines with their output

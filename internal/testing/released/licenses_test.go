@@ -41,7 +41,7 @@ var licenseTerms = []string{
 type recordedLicense struct {
 	Terms string `json:"terms"`
 	Meant string `json:"meant"` // on the server of its own release
-	// Means is what the file means today, if that differs for a good reason.
+	// Means replaces Meant if the meaning was changed on purpose. It needs a Reason.
 	Means  string `json:"means,omitempty"`
 	Reason string `json:"reason,omitempty"`
 }

@@ -47,6 +47,7 @@ func recordRelease(t *testing.T, version, commit string) {
 	p.buildWithRecorder(t, tree)
 	recordServer(t, p, tree, r.file())
 	recordDirectories(t, p, r)
+	recordKeys(t, p, r)
 	recordLicenses(t, p, r)
 	recordActivation(t, p, r.file())
 	recordShop(t, p, r)

@@ -34,11 +34,11 @@ var chargeWays = []string{
 // salesYear has the first and last days of the recorded sales.
 const salesYear = "2047"
 
-// shopRecord is what an activation server answered before its directory was packed.
+// shopRecord holds the answers of an activation server from before its directory was packed.
 type shopRecord struct {
 	Calls    []call
-	Licenses []string // the ids of the sales that have one of their own
-	Terms    string   // that shopOrders got
+	Licenses []string // the ids that recordShop has chosen
+	Terms    string   // of the sales from shopOrders
 }
 
 // recordShop keeps the directory of an activation server with templates, an activated license of each charge way, and
@@ -131,7 +131,8 @@ func TestRenewalWithStoredServerVersion(t *testing.T) {
 				File        struct{ Revision int }
 			}
 			s.must(t, "PATCH", "entitlements/old-server", `{"months": 1}`, &renewed)
-			if want := salesYear + "-02-20"; renewed.Entitlement.LastDay != want || renewed.File.Revision != 2 {
+			want := salesYear + "-02-20"
+			if renewed.Entitlement.LastDay != want || renewed.File.Revision != 2 {
 				t.Errorf("the sale of %s is renewed as %+v, want revision 2 until %s", r.version, renewed, want)
 			}
 		})

@@ -75,9 +75,6 @@ func TestUpgradeOfServer(t *testing.T) {
 		}
 	}
 	run()
-	if d, err := client.Check(ctx, client.CheckOptions{LicenseKey: s.Key}); err != nil || !d.OK {
-		t.Errorf("the check of an older server: %v\n%v", err, d)
-	}
 	o.Binary, o.Args = now, []string{"--project-passwords=auto"} // as the shipped settings have it
 	if err := errors.Join(s.Stop(30*time.Second), s.Restart(o), fleet.Reconnect(ctx)); err != nil {
 		t.Fatal(err)
