@@ -282,7 +282,7 @@ release: ## Release: write archives, packages and SDKs into dist/
 # It records the checked-out commit, or OF=COMMIT.
 keep: ## Release: record this release for the upgrade tests
 	@[[ '$(RELEASE)' != *-dev ]] || { echo '$(RELEASE) is no release: see docs/internals/RELEASING.md'; exit 1; }
-	$(GO) test ./internal/testing/released -count=1 -run '^TestEveryReleaseIsListed$$' -record $(RELEASE) $(if $(OF),-today $(OF))
+	$(GO) test ./internal/testing/released -count=1 -timeout 30m -run '^TestEveryReleaseIsListed$$' -record $(RELEASE) $(if $(OF),-today $(OF))
 
 DRY ?=
 publish: ## Release: upload the SDKs in dist/; DRY=yes only checks
