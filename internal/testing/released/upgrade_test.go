@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -105,9 +106,12 @@ func (u *upgrade) goesBack(older programs) {
 				u.t.Fatal(err)
 			}
 		}
-		if after := u.itemStates(0); !slices.Equal(after, before) {
-			u.t.Fatalf("the older program opens the directory and shows the items\n%v, want\n%v", after, before)
-		}
+		u.until("the same items in the older program", func() error { // a node applies its last entries after the election
+			if after := u.itemStates(0); !slices.Equal(after, before) {
+				return fmt.Errorf("it shows\n%v, want\n%v", after, before)
+			}
+			return nil
+		})
 		u.keepsChanges()
 		return
 	}
