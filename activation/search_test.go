@@ -74,7 +74,7 @@ func TestStaffFinds(t *testing.T) {
 		"search?q=hosting":      `href="help/sell/hosting`,
 		"help":                  `<h2 id="sell">`,
 		"help?search=shop":      `href="help/sell/shops#`,
-		"help/ACTIVATION":       `class="card-body manual"`,
+		"help/sell/shops":       `class="card-body manual"`,
 		"usage?fit=outgrows":    `quota=` + quota + `#change-title`,
 		"usage":                 `href="api/v1/usage?format=spreadsheet"`,
 		"entitlements/" + e.License + "?lastDay=" + testclock.FarDay + "&quota=" + quota: `value="` + quota + `"`,

@@ -192,16 +192,6 @@ func (s *alertSettings) thresholds() alerts.Thresholds {
 	return t
 }
 
-// setThresholds leaves RunsOutDays unset until it is changed, so the other thresholds can be set while older nodes are
-// in the cluster.
-func (s *alertSettings) setThresholds(t alerts.Thresholds) {
-	unset := s.Thresholds == nil || s.Thresholds.RunsOutDays == nil
-	if unset && slices.Equal(t.RunsOutDays, alerts.Defaults().RunsOutDays) {
-		t.RunsOutDays = nil
-	}
-	s.Thresholds = &t
-}
-
 // channels are the ways to tell the operator.
 func (s *alertSettings) channels() (list []string) {
 	if s.Mail != nil {
@@ -280,7 +270,7 @@ func (a *alertAPI) setThresholds(r *http.Request, read rest.Reader[AlertThreshol
 		return AlertThresholds{}, err
 	}
 	s, err := a.editAlerts(r, "alerts.thresholds", func(s *alertSettings, _ int64) error {
-		s.setThresholds(t)
+		s.Thresholds = &t
 		return nil
 	})
 	if err != nil {

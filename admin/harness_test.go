@@ -19,7 +19,6 @@ import (
 	"muster/admin/access"
 	"muster/admin/admintest"
 	"muster/engine"
-	"muster/engine/catalog"
 	"muster/internal/accounts"
 	"muster/internal/backups"
 	"muster/internal/hashcost"
@@ -46,7 +45,11 @@ type bed struct {
 
 func newBed(t *testing.T, options ...func(*engine.Config)) *bed {
 	t.Helper()
-	b := &bed{Server: admintest.New(t, options...), t: t, log: &bytes.Buffer{}}
+	return bedOf(t, admintest.New(t, options...))
+}
+
+func bedOf(t *testing.T, server *admintest.Server) *bed {
+	b := &bed{Server: server, t: t, log: &bytes.Buffer{}}
 	b.admin = New(b.config())
 	b.handler = b.admin.Handler()
 	return b
@@ -78,7 +81,6 @@ type noCluster struct{}
 func (noCluster) Follows() bool                                    { return false }
 func (noCluster) AsOf() time.Time                                  { return time.Time{} }
 func (noCluster) FindDevices(context.Context) []string             { return nil }
-func (noCluster) Older(context.Context, catalog.Level) []string    { return nil }
 func (noCluster) Status(context.Context) ClusterStatus             { return ClusterStatus{} }
 func (noCluster) Begin(NewNode) error                              { return ErrNoCluster }
 func (noCluster) Invite(Edit) (Invitation, error)                  { return Invitation{}, ErrNoCluster }

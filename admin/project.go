@@ -421,8 +421,7 @@ func (in *ProjectChange) edit(cat *catalog.Catalog) (catalog.ProjectEdit, error)
 }
 
 // ProcessNamesNote is for an operator who allows programs by name.
-const ProcessNamesNote = "A script has the process name of its interpreter, such as python3, node or java. " +
-	"Applications with an SDK before 1.2 are refused, unless their vendor has set a name."
+const ProcessNamesNote = "A script has the process name of its interpreter, such as python3, node or java."
 
 // Validation is which applications may use a project [PRJ-5]; with all lists
 // empty, all may. If there are lists, but none for a device's deployment type,

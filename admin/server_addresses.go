@@ -138,9 +138,7 @@ func (a *serverAPI) setAddresses(r *http.Request, in NewAddresses) (Addresses, e
 	err = a.Do(r.Context(), func(c *engine.Core) error {
 		before := NewAddresses{c.Edit.Current().Addresses}
 		changed = !slices.Equal(before.Addresses, addresses)
-		if err := c.Edit.SetAddresses(addresses); err != nil {
-			return err
-		}
+		c.Edit.SetAddresses(addresses)
 		return a.record(c, r, "server.addresses", "server", before, NewAddresses{c.Edit.Current().Addresses})
 	})
 	if err != nil {

@@ -125,9 +125,7 @@ func (p *presets) applyAddresses(ctx context.Context) error {
 	}
 	return p.Do(ctx, func(c *engine.Core) error {
 		before := NewAddresses{c.Edit.Current().Addresses}
-		if err := c.Edit.SetAddresses(addresses); err != nil {
-			return err
-		}
+		c.Edit.SetAddresses(addresses)
 		return p.audit.Record(c, settingsName, "server.addresses", "server", before, NewAddresses{addresses})
 	})
 }

@@ -250,21 +250,3 @@ func (l *problemList) ofCluster(ctx context.Context) (list []problems.Lasting) {
 	}
 	return list
 }
-
-// AllProblems is the list of problems, also for the answer of an older server, which has only single fields.
-func (s *Server) AllProblems() []problems.Lasting {
-	older := slices.Concat(s.Clock.Problems(), presetProblems(s.PresetProblems))
-	if s.DiskLow {
-		older = append(older, diskLow(Condition{s.State, s.StateText}))
-	}
-	if s.CheckpointFails {
-		older = append(older, checkpointFails)
-	}
-	if s.Moved {
-		older = append(older, problems.Lasting{
-			Kind: problems.ItemsSuspended, Subject: SubjectMoved, Urgent: true, Text: "the server is on another machine",
-			Advice: "licenses for its old UUID are suspended until the vendor sends a revision",
-		})
-	}
-	return problems.Merge(s.Problems, older)
-}

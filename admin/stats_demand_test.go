@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
+	"muster/admin/admintest"
 	"muster/admin/alerts"
 	"muster/engine"
-	"muster/engine/catalog"
 	"muster/internal/testing/proof"
 	"muster/license"
 	"muster/protocol"
@@ -138,18 +138,16 @@ func TestRefusedDevicesCountOncePerPeriod(t *testing.T) { // [STAT-5]
 }
 
 func TestNumbersFromBeforeTheUpgrade(t *testing.T) { // [STAT-5]
-	b := newBed(t)
-	b.Core.Agree(catalog.Level6, 0)
-	short, ample := b.purchase("L", "", floatingSeats(1)), b.purchase("M", "", floatingSeats(5))
+	// The day before, two devices have asked each of two projects. L has one floating seat, and M has five.
+	b := bedOf(t, admintest.Upgraded(t, "two-projects"))
+	b.tags = 100
+	const short, ample = "2001-100001", "2001-100002"
 	work := func() {
 		for n := range 2 {
 			b.application(short, n, "CAD").checkIn(0)
 			b.application(ample, n, "CAD").checkIn(0)
 		}
 	}
-	work()
-	b.Time = b.Time.AddDate(0, 0, 1)
-	b.Core.Agree(catalog.Level8, 0)
 	b.application(ample, 0, "CAD").checkIn(0)
 
 	b.wantNeeded("M/a", 2)

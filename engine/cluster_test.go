@@ -1,29 +1,33 @@
 package engine
 
 import (
+	"errors"
+	"strings"
 	"testing"
 
 	"muster/engine/catalog"
 )
 
-func TestStateNeedsTheReleaseOfItsFunctions(t *testing.T) { // [HA-7]
-	for _, row := range []struct {
-		name string
-		use  func(*bed, *unit)
-		want catalog.Level
-	}{
-		{"a seat", func(_ *bed, d *unit) { d.mustCheckIn() }, catalog.Level1},
-		{"a device license", func(b *bed, _ *unit) { b.issue(DeviceLicense{Code: codeOf(1, 0)}) }, DeviceLicensesSince},
-		{"a full device table", func(b *bed, d *unit) {
-			b.core.config.DevicesMax = 1
-			d.mustCheckIn()
-		}, reuseSince},
-	} {
-		b := newBed(t)
-		b.core.InEpoch(Epoch{})
-		b.core.Agree(reuseSince, 0)
-		row.use(b, b.device(b.imported("1", nodeLocked)))
-		equal(t, row.name, b.core.Needs(), row.want)
+func TestNewFunctionWaitsForAllNodes(t *testing.T) { // [HA-13]
+	const next = catalog.OwnLevel + 1
+	b := newBed(t)
+	b.core.Agree(0, 0) // as in a backup of an old cluster
+	equal(t, "the last release's function", b.core.RequireLevel(catalog.OldestLevel, "seats"), nil)
+	err := b.core.RequireLevel(next, "pools")
+	if !errors.Is(err, catalog.ErrConflict) || !strings.Contains(err.Error(), "does not know pools") {
+		t.Errorf("got %v, want a conflict that names the function", err)
+	}
+	b.core.Agree(next, 0)
+	equal(t, "after the upgrade", b.core.RequireLevel(next, "pools"), nil)
+}
+
+// A node stops at an unknown effect. So a new kind needs a new level, and a line here. [HA-13]
+func TestEveryEffectHasItsLevel(t *testing.T) {
+	lastKinds := map[catalog.Level]uint8{catalog.OldestLevel: effUseSetBack}
+	for kind := lastKinds[catalog.OwnLevel] + 1; kind != 0; kind++ {
+		if newEffect(kind) != nil {
+			t.Errorf("effect %d has no level: add one, and write the effect only after Core.RequireLevel", kind)
+		}
 	}
 }
 

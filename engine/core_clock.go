@@ -35,7 +35,7 @@ func (c *Core) SetBack(to int64) error {
 		}
 	}
 	c.reviveShortened(to / 1e9)
-	if c.counting.began.Load() {
+	if c.hasCounted() {
 		c.reweighBookedTime(-1) // the next effect takes the rest back
 		c.write(&useSetBackEffect{c.second, uint32(to / 1e9)})
 	}

@@ -35,9 +35,6 @@ func TestNodesChangeWithoutParsing(t *testing.T) {
 		_, err := importText(c, b.sign(f), catalog.ImportTarget{})
 		return err
 	})
-	if got := b.core.Edit.LicensesNeed(); got != catalog.LevelOf(f.Needs()) {
-		t.Errorf("the licenses need %v, want %s", got, f.Needs())
-	}
 	before := b.item(1).License.File
 	members := catalog.ObjectKey{Kind: catalog.ObjectMembers, ID: 1}
 	b.batch(func() { b.core.PutObject(members, []byte(`{"nodes":[{},{}]}`)) })

@@ -150,44 +150,6 @@ func TestLateLineOfRowThatIsGivenUp(t *testing.T) {
 	}
 }
 
-func TestOlderNodesKeepTheirRows(t *testing.T) {
-	b := newBed(t)
-	b.limit(Config{CountersMax: 1})
-	b.core.Agree(catalog.Level4, 0)
-	d := b.worker(b.imported("1", []string{"ChargeWay", "concurrent-device"}))
-	d.report(1)
-	b.tick(33 * aDay)
-	d.report(1)
-	if uses, rows := b.usesIn(1, Slot, start), b.core.slotTable.Rows(); uses != 1 || rows != 2 {
-		t.Errorf("%d uses in the first slot and %d rows of slots, want 1 and 2", uses, rows)
-	}
-}
-
-// An older release with a full table counted only the totals. [SOLD-5]
-func TestUpgradeOfFullCounters(t *testing.T) {
-	for fullFor, charged := range map[time.Duration]uint64{3 * aDay: 150, 30 * aDay: 0} {
-		b := newBed(t)
-		p := b.imported("1", []string{"Every", "month"})
-		b.worker(p).report(10)
-		b.now = b.now.Add(fullFor)
-		b.batch(func() {
-			b.core.count(counterKey{item: 1}, valueUses, 140)
-			b.core.count(counterKey{project: p.Ordinal, item: 1}, valueUses, 140)
-		})
-		lost := []Gap{{Day.At(start.Unix()), Day.At(b.now.Unix())}}
-		for range 2 {
-			b.recover()
-			b.core.counters.oldLimit = b.core.counterTable.Rows()
-			b.tick(0)
-			b.tick(aDay)
-			gaps := b.core.History().Gaps(Uses, Day, 0, anyDay)
-			if b.uses(1) != charged || !slices.Equal(gaps, lost) {
-				t.Errorf("full for %v: %d uses and gaps %v, want %d and %v", fullFor, b.uses(1), gaps, charged, lost)
-			}
-		}
-	}
-}
-
 func TestWrongClockShortensHistory(t *testing.T) {
 	b := newBed(t)
 	d := b.worker(b.imported("1", endless))

@@ -32,7 +32,7 @@ const (
 	effClock       = 19 // the clock was set back
 	effReport      = 20 // a report: step, seat refresh and counts
 	effClockStep   = 22 // an earlier clock was accepted; the difference
-	effDisputedOld = 21 // a report had counts above the ceiling, which are in its record; only clusters write it
+	effDisputedOld = 21 // a report had counts above the ceiling, which are in its record; nothing writes it any more
 	effMinute      = 23 // a minute was closed in the ledger
 	effLabel       = 24 // a device has sent its label
 	effNoLabels    = 25 // a project wants no labels of devices any more
@@ -139,6 +139,18 @@ func newEffect(kind uint8) effect {
 }
 
 var le = binary.LittleEndian
+
+// appendable is an effect that the core writes.
+type appendable interface {
+	effect
+	append(b []byte) []byte
+}
+
+// write adds an effect to the entry under way, and applies it.
+func (c *Core) write(e appendable) {
+	c.body = e.append(c.body)
+	e.apply(c)
+}
 
 // reader reads the fields of effects; a short body sets short.
 type reader struct {

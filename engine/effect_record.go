@@ -35,7 +35,7 @@ type deniedEffect struct {
 	project uint32
 	code    uint16
 	item    uint16
-	cause   uint16 // older releases read it as the upper half of item, which they drop
+	cause   uint16
 	uuid    [16]byte
 	record  uint32 // place among the latest denials
 
@@ -72,64 +72,37 @@ func (e *deniedEffect) apply(c *Core) {
 	}
 }
 
-// disputedOldEffect says that a report had counts above the ceiling, which are shown with the
-// report. Clusters write it as long as nodes of an older release may lead.
-type disputedOldEffect struct {
+// disputedEffect says that a report had counts above the ceiling. They get a record of their own.
+type disputedEffect struct {
 	project, item uint32
 	n             uint64
-	record        uint32 // of the report
-	inItem, total cell   // not on disk
-}
+	record        uint32
+	uuid          [16]byte
+	slot          uint32
+	module        uint16
 
-func (e *disputedOldEffect) append(b []byte) []byte {
-	b = le.AppendUint32(append(b, effDisputedOld), e.project)
-	b = le.AppendUint32(b, e.item)
-	b = le.AppendUint64(b, e.n)
-	return le.AppendUint32(b, e.record)
-}
-
-func (e *disputedOldEffect) read(r *reader) {
-	*e = disputedOldEffect{project: r.u32(), item: r.u32(), n: r.u64(), record: r.u32()}
-}
-
-func (e *disputedOldEffect) find(c *Core) {
-	e.inItem = cell{c.counters.rowOf(disputedKey(0, e.item)), disputedOpen}
-	e.total = cell{c.counters.rowOf(disputedKey(e.project, e.item)), disputedOpen}
-}
-
-func (e *disputedOldEffect) apply(c *Core) {
-	e.count(c)
-	r := c.records.editRecord(e.record)
-	r.count = uint32(min(uint64(r.count)+e.n, 1<<32-1))
-}
-
-func (e *disputedOldEffect) count(c *Core) {
-	c.add(e.inItem, e.n)
-	c.add(e.total, e.n)
-	if c.derived {
-		c.shares.itemState(e.item).disputed += e.n
-	}
-}
-
-// disputedEffect is the same with a record of its own: what was counted can be told from it.
-type disputedEffect struct {
-	disputedOldEffect
-	uuid   [16]byte
-	slot   uint32
-	module uint16
+	inItem, total cell // not on disk
 }
 
 func (e *disputedEffect) append(b []byte) []byte {
-	at := len(b)
-	b = e.disputedOldEffect.append(b)
-	b[at] = effDisputed
+	b = le.AppendUint32(append(b, effDisputed), e.project)
+	b = le.AppendUint32(b, e.item)
+	b = le.AppendUint64(b, e.n)
+	b = le.AppendUint32(b, e.record)
 	b = append(b, e.uuid[:]...)
 	return le.AppendUint16(le.AppendUint32(b, e.slot), e.module)
 }
 
 func (e *disputedEffect) read(r *reader) {
-	e.disputedOldEffect.read(r)
-	e.uuid, e.slot, e.module = [16]byte(r.take(16)), r.u32(), r.u16()
+	*e = disputedEffect{
+		project: r.u32(), item: r.u32(), n: r.u64(), record: r.u32(),
+		uuid: [16]byte(r.take(16)), slot: r.u32(), module: r.u16(),
+	}
+}
+
+func (e *disputedEffect) find(c *Core) {
+	e.inItem = cell{c.counters.rowOf(disputedKey(0, e.item)), disputedOpen}
+	e.total = cell{c.counters.rowOf(disputedKey(e.project, e.item)), disputedOpen}
 }
 
 func (e *disputedEffect) apply(c *Core) {
@@ -139,9 +112,17 @@ func (e *disputedEffect) apply(c *Core) {
 	}
 }
 
+func (e *disputedEffect) count(c *Core) {
+	c.add(e.inItem, e.n)
+	c.add(e.total, e.n)
+	if c.derived {
+		c.shares.itemState(e.item).disputed += e.n
+	}
+}
+
 // withdrawEffect says that the operator rejected a report after it was counted.
 type withdrawEffect struct {
-	record        uint32 // place among the latest reports; since Release7 also noRow, for uses without a record
+	record        uint32 // place among the latest reports; or noRow, for uses without a record
 	slot          uint32 // of the record, with its flags after it
 	project, item uint32
 	n             uint64

@@ -117,7 +117,6 @@ func (b *bed) batch(f func()) {
 	f()
 	if body := b.core.Close(); body != nil {
 		b.core.SignGrants(func(s []byte) []byte { return ed25519.Sign(b.signing, s) })
-		b.readByAll(body)
 		b.journal = append(b.journal, entry{b.core.Index(), b.core.UnixNano(), slices.Clone(body)})
 	}
 	b.core.Publish()

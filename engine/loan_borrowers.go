@@ -8,8 +8,8 @@ import (
 )
 
 // Every program of a device gets the borrowed grant, and the loan ends when the last one has given it back [SOLD-6].
-// A program is known by its use: in SDKs of all releases, the processes of one use lose a returned grant
-// together. A loan of an older release has no list, and ends with the first release.
+// A program is known by its use: the processes of one use lose a returned grant together. A stored loan without a
+// list ends when any program gives it back.
 
 // borrower is a stream that got a borrowed grant, with the mark of its use. The list follows the loan in its object.
 type borrower struct {
@@ -60,9 +60,8 @@ func (c *Core) noteBorrower(d *Decision, item, stream uint32) {
 	if use, _ := useOf(list, stream); use == next.use || len(list) == 0 && d.Request.CheckIn.BorrowUntil == 0 {
 		return
 	}
-	older := d.Request.CheckIn.Terms&protocol.TermReasons == 0 // such an SDK ends all grants of a stream together
 	list = slices.DeleteFunc(list, func(b borrower) bool {
-		return b.stream == stream && (older || b == next || seats.marksUse(b.use, d.Request.CheckIn))
+		return b.stream == stream && (b == next || seats.marksUse(b.use, d.Request.CheckIn))
 	})
 	list = slices.Insert(list, 0, next)
 	if len(list) > borrowersMax {

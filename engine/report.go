@@ -200,7 +200,7 @@ func (c *Core) countReport(d *Decision, at place, st *seat) (*catalog.Item, uint
 	c.body = e.append(c.body)
 	e.apply(c)
 	if disputed > 0 {
-		c.dispute(project, r, disputed, e.record)
+		c.dispute(project, r, disputed)
 	}
 	if credits {
 		c.settleCredit(d, item, reported, st.activeUntil)
@@ -351,6 +351,7 @@ func (e *reportEffect) append(b []byte) []byte {
 }
 
 // report reads a report of either kind. An old one has no detail.
+// report reads either kind of report: effReportOld lacks the seat's detail.
 func (r *reader) report(kind uint8, lines []protocol.Line) reportEffect {
 	e := reportEffect{}
 	e.stepEffect.read(r)

@@ -143,16 +143,6 @@ func (r *rejection) rejectRecord(arrival int, rec *record, at uint32) {
 	uses.withdraw(arrival, withdrawEffect{record: at, slot: rec.slot | recordWithdrawn, n: n})
 }
 
-// countedOf leaves out the disputed uses that a record of an older release includes.
-func (r *rejection) countedOf(rec *record) uint64 {
-	n := uint64(rec.count)
-	if !r.core.exact(rec) {
-		d := r.core.Disputes(r.result.Scope)
-		n = max(min(n, r.item.Ceiling), quota.Above(n, d.Open+d.Rejected))
-	}
-	return min(n, r.ofAllTime) // nor do such records say that all of it was disputed
-}
-
 // rejectUnrecorded takes uses from the day of their arrival, then from the days with late uses, and then from any.
 func (r *rejection) rejectUnrecorded(arrival int, n uint64) {
 	uses := undatedUses{r, n, true}

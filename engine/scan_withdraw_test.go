@@ -8,30 +8,6 @@ import (
 	"muster/protocol"
 )
 
-// Records of older servers do not say which part of a report was disputed. No more is rejected of them than was
-// counted, or the item would have less than nothing left. [SCAN-3]
-func TestWithdrawsWhatWasCounted(t *testing.T) {
-	b := newBed(t)
-	b.core.InEpoch(Epoch{})
-	b.core.Agree(catalog.Level3, 0) // a cluster's records are like that, too, until all nodes are upgraded
-	p := b.imported("1", []string{"Quota", "100000", "SlotCeiling", "1000"})
-	d := b.device(p)
-	d.mustCheckIn()
-	for range 3 {
-		d.report(1000) // in one slot
-	}
-	b.edit(func(c *Core) error {
-		_, err := c.Withdraw(Withdrawal{UUID: d.uuid, From: b.now.Unix() - 100, To: b.now.Unix() + 100})
-		return err
-	})
-	if u := b.item(1).Usage; u.Uses.Load() != 1000 || u.Withdrawn.Load() != 1000 {
-		t.Errorf("%d were counted, and %d of them rejected", u.Uses.Load(), u.Withdrawn.Load())
-	}
-	if a := b.device(p).checkIn(want("DBR")); a.Kind != protocol.KindGranted {
-		t.Errorf("another device is answered %+v", a)
-	}
-}
-
 // A report of many slots is rejected whole, also where something else was disputed before.
 func TestWithdrawsManySlots(t *testing.T) {
 	b := newBed(t)

@@ -5,7 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"muster/engine/catalog"
 	"muster/protocol"
 )
 
@@ -21,11 +20,10 @@ func (d *unit) reportSlots(slots ...uint32) {
 	d.seq++
 }
 
-// Three devices report runs, single slots, late ones and repeated ones, before and after an upgrade.
+// Three devices report runs, single slots, late ones and repeated ones.
 func TestSeatCountsOnceInEverySlot(t *testing.T) { // [SLOT-1] [CDEV-1]
 	for seed, density := range []float64{0.01, 0.2, 0.5, 0.97, 1} {
 		b, random := newBed(t), rand.New(rand.NewPCG(uint64(seed), 0))
-		b.core.Agree(catalog.Level6, 0)
 		p := b.imported("1", []string{"ChargeWay", "concurrent-device"})
 		devices := []*unit{b.worker(p), b.worker(p), b.worker(p)}
 		used := []map[uint32]bool{{}, {}, {}}
@@ -67,19 +65,13 @@ func (b *bed) wantSlots(used []map[uint32]bool) {
 }
 
 func TestDailyUseTakesFewRows(t *testing.T) {
-	for level, most := range map[catalog.Level]uint32{catalog.Level7: slotRowsCircle, catalog.Level8: 5} {
-		b := newBed(t)
-		b.core.Agree(level, 0)
-		d := b.worker(b.imported("1", floatingSeats))
-		for range 100 {
-			b.tick(aDay)
-			d.reportSlots(b.core.slot()-1, b.core.slot())
-		}
-		if rows := b.core.slotTable.Rows(); rows > most {
-			t.Errorf("level %d: the device has %d rows, want at most %d", level, rows, most)
-		}
-		if needs := b.core.Needs(); (needs == catalog.Level7) != (level == catalog.Level8) {
-			t.Errorf("level %d: the state needs level %d", level, needs)
-		}
+	b := newBed(t)
+	d := b.worker(b.imported("1", floatingSeats))
+	for range 100 {
+		b.tick(aDay)
+		d.reportSlots(b.core.slot()-1, b.core.slot())
+	}
+	if rows := b.core.slotTable.Rows(); rows > 5 {
+		t.Errorf("the device has %d rows, want at most 5", rows)
 	}
 }

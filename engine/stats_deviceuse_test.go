@@ -4,7 +4,6 @@ import (
 	"testing"
 	"time"
 
-	"muster/engine/catalog"
 	"muster/engine/table"
 )
 
@@ -74,28 +73,6 @@ func TestDemandAfterARestart(t *testing.T) { // [STAT-7]
 	}
 }
 
-// Builds before 1.2.0 announce Level7 too, and end at the effects of counting. A cluster that has counted at that
-// level has no such node. [HA-7] [HA-13]
-func TestCountingWaitsForAllNodes(t *testing.T) {
-	b := newBed(t)
-	p := b.imported("1", []string{"ChargeWay", "server", "Quota", "1"})
-	rows := uint32(0)
-	for _, step := range []struct {
-		level  catalog.Level
-		counts bool
-	}{{catalog.Level6, false}, {catalog.Level7, false}, {catalog.Level8, true}, {catalog.Level7, true}} {
-		b.core.Agree(step.level, 0)
-		for range 2 {
-			b.device(p).checkIn(want("DBR"))
-		}
-		before := rows
-		rows = b.core.useTable.Rows() + b.core.refusalTable.Rows() + b.core.shortageTable.Rows()
-		if (rows > before) != step.counts || (b.core.Needs() == catalog.Level7) != step.counts {
-			t.Errorf("at level %d: %d new rows, and the state needs level %d", step.level, rows-before, b.core.Needs())
-		}
-	}
-}
-
 // useToday is a device's use of an item.
 func (d *unit) useToday(item uint32) DeviceUse {
 	list, _ := d.b.core.DeviceUses(DayPeriod(d.b.core.day()), &d.uuid, 0)
@@ -144,10 +121,10 @@ func TestUseByDeviceResumesAfterAPause(t *testing.T) { // [STAT-6]
 	before := MonthPeriod(b.core.day())
 	b.tick(100 * 24 * time.Hour)
 	paused := MonthPeriod(b.core.day())
-	b.batch(func() {
-		b.core.counters.setMark(countingKey, usePausedAt, b.core.second)
-		b.core.counting.active = false // as that release would end its batch
-	})
+	b.core.Begin(b.now.UnixNano(), nil) // and no Close, which would resume at once
+	b.core.counters.setMark(countingKey, usePausedAt, b.core.second)
+	b.journal = append(b.journal, entry{b.core.Index(), b.core.UnixNano(), b.core.body})
+	b.recover()
 	b.tick(100 * 24 * time.Hour)
 	d.mustCheckIn()
 	d.report(7)

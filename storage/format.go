@@ -15,15 +15,12 @@ const (
 	formatReplicated = 14
 )
 
-// formatUnpacked is that of a cluster's node in 1.0.0 and 1.1.0.
-const formatUnpacked = 11
-
 // replicatedIn has all formats, and says whether the journal of each holds the log of a cluster's node. The numbers'
 // digits differ in two bits at least, so a flipped bit is never another format.
 var replicatedIn = map[int]bool{
 	1: false, 2: true, // the state is one store
 	4: false, 7: true, // the state has [Generations]
-	8: false, formatUnpacked: true, // it may hold loans, device licenses and the terms of 0.3.0
+	8: false, 11: true, // it may hold loans, device licenses and the terms of 0.3.0
 	formatSingle: false, formatReplicated: true, // it may hold packed rows of slots, refusals and use by device
 }
 

@@ -63,9 +63,19 @@ func New(t testing.TB, options ...func(*engine.Config)) *Server {
 	if err != nil {
 		t.Fatal(err)
 	}
+	s := newServer(signing, ring, options...)
+	s.Vendor, s.key = vendor, key
+	if err := s.Core.Start(0); err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+// newServer makes a server whose engine is not started.
+func newServer(signing ed25519.PublicKey, ring *license.KeyRing, options ...func(*engine.Config)) *Server {
 	s := &Server{
-		Vendor: vendor, Identity: license.ServerIdentity{Mode: license.BindKey, SigningKey: signing, HandshakeKey: [32]byte{1, 2, 3}},
-		Time: Noon, Setup: "open-sesame", TCP: "[::]:4808", key: key,
+		Identity: license.ServerIdentity{Mode: license.BindKey, SigningKey: signing, HandshakeKey: [32]byte{1, 2, 3}},
+		Time:     Noon, Setup: "open-sesame", TCP: "[::]:4808",
 	}
 	config := engine.Config{
 		Server: s.Identity, Trusted: ring, DevicesMax: 200, Alloc: func(n int) []byte { return make([]byte, n) },
@@ -74,9 +84,6 @@ func New(t testing.TB, options ...func(*engine.Config)) *Server {
 		option(&config)
 	}
 	s.Core = engine.New(config)
-	if err := s.Core.Start(0); err != nil {
-		t.Fatal(err)
-	}
 	return s
 }
 

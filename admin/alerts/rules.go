@@ -139,7 +139,7 @@ type Measure struct {
 }
 
 // MeasureOf makes a lasting problem alert when it begins, and again when it becomes urgent. Its text is the title,
-// which an older node of the cluster can send too, and its advice is the note.
+// and its advice is the note.
 func MeasureOf(p problems.Lasting) Measure {
 	m := Measure{Rule: Problem, Subject: p.ID(), Title: p.Text, Value: 1, Note: p.Advice}
 	if p.Urgent {

@@ -10,7 +10,6 @@ import (
 	"muster/admin"
 	"muster/admin/access"
 	"muster/engine"
-	"muster/engine/catalog"
 	"muster/license"
 )
 
@@ -26,8 +25,6 @@ func (*fakeCluster) Follows() bool { return false }
 func (c *fakeCluster) AsOf() time.Time { return c.asOf }
 
 func (*fakeCluster) FindDevices(context.Context) []string { return nil }
-
-func (*fakeCluster) Older(context.Context, catalog.Level) []string { return nil }
 
 func (*fakeCluster) Status(context.Context) admin.ClusterStatus {
 	return admin.ClusterStatus{Clustered: true, Leader: "one", Nodes: []admin.NodeStatus{{Name: "one", Devices: "one:4808", Role: admin.NodeLeads}, {Name: "two", Devices: "two:4808", Role: admin.NodeFollows}}}

@@ -27,7 +27,7 @@ func stocked(t *testing.T) (b *bed, project string) {
 // pagesOf are all pages; shot pages of the browser tests are the same.
 func pagesOf(project string) []string {
 	return []string{
-		"/", "/items", "/items?show=all&sort=expiry&search=DBR", "/items/1001/scan", "/items/1001/device-yearly", "/items/1001/device-yearly/seats", "/report", "/projects", "/projects/" + project, "/projects/" + project + "?tab=items", "/projects/" + project + "?tab=access", "/projects/" + project + "?tab=settings", "/audit", "/audit?before=3", "/alerts", "/statements", "/devices", "/devices?search=01&state=held", "/devices?search=zz", "/devices/" + deviceName(1), "/security", "/items/vendors", "/help", "/help?search=backup", "/help/OPERATING",
+		"/", "/items", "/items?show=all&sort=expiry&search=DBR", "/items/1001/scan", "/items/1001/device-yearly", "/items/1001/device-yearly/seats", "/report", "/projects", "/projects/" + project, "/projects/" + project + "?tab=items", "/projects/" + project + "?tab=access", "/projects/" + project + "?tab=settings", "/audit", "/audit?before=3", "/alerts", "/statements", "/devices", "/devices?search=01&state=held", "/devices?search=zz", "/devices/" + deviceName(1), "/security", "/items/vendors", "/help", "/help?search=backup", "/help/operate/backup",
 		"/settings/backup", "/settings/portal",
 		"/device-licenses", "/devices?state=offline", "/settings", "/settings/addresses", "/audit?who=local&search=project",
 		"/devices/" + deviceName(1) + "/reject-use", "/devices/" + deviceName(2) + "/free-seat?item=1001/device-yearly",
@@ -111,8 +111,7 @@ func TestHelp(t *testing.T) {
 	b, project := stocked(t)
 	v := b.as(access.RoleViewer)
 	v.page("/statistics/day?project=" + project).has(`href="help/reference/errors#115"`)
-	v.page("/help/OPERATING").has(`id="115"`, `href="help/reference/errors#115"`)
-	v.page("/help/guides/browsers").has("web pages and Node")
+	v.page("/help/develop/typescript").has("web pages and Node")
 	v.page("/help/reference/errors").has(`id="115"`, "the application asks for a charge way")
 	v.page("/help?search=disk+floor").has("When the disk is nearly full")
 	if g := v.get("/help/img/home-light.png"); g.status != http.StatusOK || g.header.Get("Content-Type") != "image/png" {
@@ -126,10 +125,6 @@ func TestHelp(t *testing.T) {
 	} {
 		v.page("/").has(`href="` + page + "#" + section + `"`)
 		v.page("/" + page).has(`id="` + section + `"`)
-	}
-	const merged = "help/operate/seats#the-quota-is-used-up"
-	if to := v.get("/help/guides/exhausted-quota").header.Get("Location"); !strings.HasSuffix(to, merged) {
-		t.Errorf("an earlier page leads to %q, want %s", to, merged)
 	}
 	for _, path := range []string{"/help/nowhere", "/help/img/nothing.png"} {
 		if g := v.get(path); g.status != http.StatusNotFound {

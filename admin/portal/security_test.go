@@ -12,7 +12,6 @@ import (
 	"github.com/pquerna/otp/totp"
 
 	"muster/admin/access"
-	"muster/internal/web"
 )
 
 func TestOwnPassword(t *testing.T) { // [OPS-2]
@@ -202,10 +201,10 @@ func TestVendorKeys(t *testing.T) { // [FILE-5]
 	if err != nil {
 		t.Fatal(err)
 	}
-	v.post("/security/vendor-keys", "key", "no key").has(`id="vendor-key-key-error"`, "id=\"vendor-key-key\"")
+	v.post("/items/vendors/key", "key", "no key").has(`id="vendor-key-key-error"`, "id=\"vendor-key-key\"")
 	key := strings.ReplaceAll(string(public), "\n", "\r\n") // as browsers send lines
-	v.done("/security/vendor-keys", "key", key).has("is trusted. License files")
-	v.done("/security/vendor-keys", "key", key).has("was trusted already")
+	v.done("/items/vendors/key", "key", key).has("is trusted. License files")
+	v.done("/items/vendors/key", "key", key).has("was trusted already")
 	remove := regexp.MustCompile(`security/vendor-keys/[0-9a-f]+/remove`).FindString(v.page("/items/vendors").body)
 	v.done("/" + remove).has("is not trusted any more")
 	v.page("/items/vendors").lacks(remove)
@@ -215,14 +214,4 @@ func TestTicketKeys(t *testing.T) {
 	v := newBed(t).as(access.RoleAdmin)
 	v.done("/security/ticket-keys").has("There is a new ticket key.")
 	v.done("/security/ticket-keys", "end", "yes").has("all sessions of devices have ended")
-}
-
-// A cluster's leader of an older release gives no ticket. Then one page asks for the password and the code.
-func TestCodeWithoutTicket(t *testing.T) {
-	b := newBed(t)
-	older := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		web.RefuseField(http.StatusForbidden, "code-needed", "code", "give the code").Write(w)
-	})
-	b.portal = New(Config{API: older, Now: func() time.Time { return b.Time }})
-	b.visitor().post("/login", "name", "admin", "password", password).has(`name="password"`, `name="code"`)
 }

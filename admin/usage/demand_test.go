@@ -103,20 +103,11 @@ func TestWiderPurchaseDoesNotRaiseASmallDemand(t *testing.T) { // [STAT-8]
 }
 
 func TestUnknownDemandGivesNoSuggestion(t *testing.T) { // [STAT-5]
-	for reason, c := range map[string]struct {
-		licenses []string
-		devices  int
-	}{
-		"did not count the devices that got no seat":        {[]string{"L"}, 3},
-		"did not count the seats of several items together": {[]string{"L", "M"}, 3},
+	for recording, reason := range map[string]string{ // three devices, and items of two floating seats
+		"full-item":        "did not count the devices that got no seat",
+		"two-items-in-use": "did not count the seats of several items together",
 	} {
-		s := newSite(t)
-		s.beforeUpgrade(func() {
-			for _, id := range c.licenses {
-				s.buy(id, floating)
-			}
-			s.work(c.devices)
-		})
+		s := upgradedSite(t, recording)
 		s.wantUnknownDemand(reason)
 		s.passDays(32)
 		wantEqual(t, "known after a month", s.row("term", "L").Known("suggested"), true)
@@ -124,12 +115,7 @@ func TestUnknownDemandGivesNoSuggestion(t *testing.T) { // [STAT-5]
 }
 
 func TestDemandOfOneItemInUseSurvivesAnUpgrade(t *testing.T) { // [STAT-5]
-	s := newSite(t)
-	s.beforeUpgrade(func() {
-		s.buy("L", floating)
-		s.buy("M", floating)
-		s.work(2)
-	})
+	s := upgradedSite(t, "one-item-in-use") // two devices, and two items of two floating seats
 	wantPrinted(t, "suggested seats", s.suggestions(), "[0 2]")
 }
 

@@ -282,14 +282,11 @@ func idle(*site) {}
 
 func grow(days int) func(*site) { return func(s *site) { s.grow(days) } }
 
-// beforeUpgrade plays something under the last release that counted neither demand nor refused devices. The upgrade
-// is on the next day.
-func (s *site) beforeUpgrade(play func()) {
-	s.Core.Agree(catalog.Level6, 0)
-	play()
-	s.passDays(1)
-	s.Core.Agree(catalog.Level8, 0)
-	s.do(func(*engine.Core) error { return nil }) // counting begins with the next batch
+// upgradedSite has a state from before demand and refused devices were counted: see [admintest.Upgraded].
+func upgradedSite(t *testing.T, recording string) *site {
+	t.Helper()
+	const recordedTags = 10_000
+	return &site{Server: admintest.Upgraded(t, recording), t: t, devices: map[string]*device{}, tags: recordedTags}
 }
 
 // fewCounters lets a server run out of room for its history: see [site.loseHistory].

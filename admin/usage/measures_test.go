@@ -110,8 +110,6 @@ func TestOnlyFloatingSeatsAreMeasuredByTheirPeak(t *testing.T) { // [ALRT-1]
 	wantEqual(t, "servers", s.measure(alerts.Seats).Value, 0)
 	s.pass(2 * time.Hour)
 	wantEqual(t, "a day after the peak", s.measure(alerts.Floating).Value, 1)
-	s.Core.Agree(catalog.Level4, 0)
-	wantEqual(t, "paused beside older nodes", s.measure(alerts.Floating).Paused, true)
 }
 
 func TestMeasureOfAQuotaThatRunsOut(t *testing.T) { // [PLAN-1]

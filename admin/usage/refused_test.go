@@ -65,16 +65,7 @@ func TestRefusedDevices(t *testing.T) { // [STAT-4]
 }
 
 func TestRefusalsOfAnOlderReleaseComeFromRecords(t *testing.T) { // [STAT-5]
-	s := newSite(t)
-	s.beforeUpgrade(func() {
-		s.buy("L", seats)
-		s.work(4)
-		s.pass(time.Minute)
-		s.work(4)
-		s.denyHandshakes(1)
-		s.buy("L", seats, "Quota: 3")
-		s.work(3)
-	})
+	s := upgradedSite(t, "raised-quota") // four devices ask twice for two seats; the third one gets a further seat
 	list := s.allRefused()
 	wantEqual(t, "devices", series(list), "04×2")
 	wantEqual(t, "the request, which was not kept", list.Devices[0].AskedText, "")
@@ -84,11 +75,7 @@ func TestRefusalsOfAnOlderReleaseComeFromRecords(t *testing.T) { // [STAT-5]
 }
 
 func TestLostRecordsMatterOnlyBeforeTheUpgrade(t *testing.T) { // [SOLD-5]
-	s := newSite(t)
-	s.beforeUpgrade(func() {
-		s.buy("L", seats)
-		s.denyHandshakes(1100)
-	})
+	s := upgradedSite(t, "refused-handshakes") // 1,100 of them
 	wantEqual(t, "in that project", s.allRefused().KnownFrom, "2026-11-24")
 	wantEqual(t, "in another project", s.refused(engine.Scope{Project: s.project("shop").Ordinal}, "", 9).KnownFrom, "")
 	s.passDays(engine.RefusalDays)
@@ -97,28 +84,13 @@ func TestLostRecordsMatterOnlyBeforeTheUpgrade(t *testing.T) { // [SOLD-5]
 }
 
 func TestUpgradeAtMidnightLeavesTheWholeDayKnown(t *testing.T) { // [SOLD-5]
-	s := newSite(t)
-	s.pass(12 * time.Hour)
-	s.beforeUpgrade(func() {
-		s.buy("L", seats)
-		s.work(1)
-	})
+	s := upgradedSite(t, "midnight") // one device is served at midnight
 	s.denyHandshakes(1100)
 	s.passDays(engine.RefusalDays - 1)
 	wantEqual(t, "known from", s.allRefused().KnownFrom, "")
 }
 
 func TestContactShowsThatADeviceWasServedIfRecordsAreLost(t *testing.T) { // [SOLD-5]
-	s := newSite(t)
-	s.beforeUpgrade(func() {
-		s.buy("L", seats)
-		s.work(4)
-		s.pass(time.Hour)
-		s.buy("L", seats, "Quota: 3")
-		s.work(3)
-		for range 1100 {
-			s.device(1).checkIn()
-		}
-	})
+	s := upgradedSite(t, "lost-check-ins") // as raised-quota with one round, then 1,100 check-ins of one device
 	wantEqual(t, "devices", series(s.allRefused()), "04×1")
 }

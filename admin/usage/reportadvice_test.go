@@ -122,13 +122,7 @@ func TestNoSecondOrderAfterTheAdviceWasFollowed(t *testing.T) { // [STAT-8]
 }
 
 func TestAdviceAfterAnUpgrade(t *testing.T) { // [STAT-5]
-	s := newSite(t)
-	s.beforeUpgrade(func() {
-		s.buy("L", floating)
-		s.buy("M", floating, "Product: Q")
-		s.work(4)
-		s.work(4)
-	})
+	s := upgradedSite(t, "two-products") // four devices ask twice for the two floating seats of L; M is another product
 	wantEqual(t, "refusals before it", s.row("term", "L").Advice, "2 devices found no room: "+freeOrOrder)
 	wantEqual(t, "another item of the project", s.row("term", "M").Advice, "nothing to do")
 	s.work(3)
@@ -136,12 +130,7 @@ func TestAdviceAfterAnUpgrade(t *testing.T) { // [STAT-5]
 }
 
 func TestAdviceAfterAnUpgradeWithoutTheRecords(t *testing.T) { // [STAT-5]
-	s := newSite(t)
-	s.beforeUpgrade(func() {
-		s.buy("L", floating)
-		s.work(3)
-		s.denyHandshakes(1100)
-	})
+	s := upgradedSite(t, "lost-refusals") // three devices for two floating seats, then 1,100 refused handshakes
 	wantEqual(t, "advice", s.row("term", "L").Advice,
 		"devices found no room before 24 Nov 2026, but it is not known whether on this item: "+
 			"ask its users before you order")

@@ -102,7 +102,7 @@ type Contact struct {
 	Version  string       `json:"version"` // of muster
 }
 
-// Tell sends a contact. Activation servers up to 0.3.0-pre2 refuse it.
+// Tell sends a contact.
 func (c *Client) Tell(ctx context.Context, id string, contact Contact) error {
 	return c.call(ctx, http.MethodPost, path(id, "server-contacts"), contact, &Contact{})
 }

@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-
-	"muster/license"
 )
 
 // describe lists everything that a reader can ask a catalog about its projects and items.
@@ -110,15 +108,4 @@ func TestUnreadableLicenseIsSuspendedUnderItsOrdinal(t *testing.T) {
 	}
 	s.restart()
 	s.wantState("after a restart", "license-1/a", "suspended")
-}
-
-func TestLicensesNeedTheReleaseOfTheirTerms(t *testing.T) { // [HA-7]
-	s := newServer(t)
-	file := s.file("L", "")
-	file.Standby = license.StandbyQuorum
-	s.importFile(file)
-	s.buy("M", "")
-	if got := s.LicensesNeed(); got != Level2 {
-		t.Errorf("got %v, want %v", got, Level2)
-	}
 }

@@ -26,14 +26,13 @@ type server struct {
 	vendor     license.PrivateKey // signs the license files
 	configured *license.KeyRing
 	identity   license.ServerIdentity
-	oldest     Level // among the nodes of the cluster
 	objects    Objects
 	writes     uint64
 }
 
 func newServer(t *testing.T) *server {
 	t.Helper()
-	s := &server{t: t, now: today, configured: &license.KeyRing{}, oldest: OwnLevel}
+	s := &server{t: t, now: today, configured: &license.KeyRing{}}
 	s.identity = license.ServerIdentity{Mode: license.BindKey, SigningKey: make([]byte, ed25519.PublicKeySize)}
 	s.vendor = s.newKey("Acme")
 	s.must(s.configured.Add(s.vendor.Public()))
@@ -55,8 +54,7 @@ func (s *server) restart() {
 	var err error
 	s.Edit, err = NewEdit(Config{
 		Server: s.identity, Trusted: s.configured, Objects: &s.objects, Put: s.store,
-		Check: func(key ObjectKey, data []byte) error { return s.objects.Check(key, data, s.oldest) },
-		Now:   func() int64 { return s.now },
+		Now: func() int64 { return s.now },
 		Usage: func(item uint32) *Usage {
 			usages[item] = cmp.Or(usages[item], &Usage{})
 			return usages[item]

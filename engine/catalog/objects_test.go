@@ -2,7 +2,10 @@ package catalog
 
 import (
 	"fmt"
+	"reflect"
 	"testing"
+
+	"muster/internal/testing/stored"
 
 	"muster/license"
 )
@@ -29,9 +32,6 @@ func TestObjectsInOrder(t *testing.T) {
 	all.MarkAll()
 	expect("[2 5 9] [2 5] 10")
 	expect("[] [2 5] 10")
-	if n := testing.AllocsPerRun(1, func() { all.Needs() }); n > 0 {
-		t.Errorf("Needs decodes objects without a newer field: %v allocations", n)
-	}
 }
 
 func TestReplayKeepsTheNewerObjectOfACheckpoint(t *testing.T) {
@@ -83,4 +83,9 @@ func TestChangeOfMembersKeepsAnUnverifiedLicenseSuspended(t *testing.T) { // [HA
 	s.must(s.RemoveVendorKey(s.vendor.ID, true))
 	s.store(ObjectKey{ObjectMembers, 1}, []byte(`{"nodes":[{}]}`))
 	s.wantState("without its key", "L/a", "suspended")
+}
+
+func TestStoredFieldsAreSettled(t *testing.T) {
+	stored.CheckFields(t, reflect.TypeFor[licenseObject](), reflect.TypeFor[itemObject](),
+		reflect.TypeFor[projectObject](), reflect.TypeFor[settingsObject](), reflect.TypeFor[vendorKeyObject]())
 }

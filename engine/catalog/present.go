@@ -31,9 +31,7 @@ func (e *Edit) ProvePresent(second int64) error {
 	for _, l := range proofs {
 		o := l.object()
 		o.Imported = l.File.Issued
-		if err := e.put(encode(ObjectLicense, l.Ordinal, o)); err != nil {
-			return err
-		}
+		e.write(encode(ObjectLicense, l.Ordinal, o))
 	}
 	return nil
 }

@@ -28,9 +28,7 @@ func (e *Edit) ArchiveLicense(id string, archive bool) (*License, error) {
 	}
 	o := l.object()
 	o.Archived = archive
-	if err := e.put(encode(ObjectLicense, l.Ordinal, o)); err != nil {
-		return nil, err
-	}
+	e.write(encode(ObjectLicense, l.Ordinal, o))
 	return e.Current().Licenses[l.Ordinal], nil
 }
 

@@ -6,7 +6,7 @@ import (
 	"muster/internal/words"
 )
 
-// Kind says how an advised number relates to the need [STAT-7]. Servers up to 1.2.0 state none.
+// Kind says how an advised number relates to the need [STAT-7].
 type Kind string
 
 // The kinds.

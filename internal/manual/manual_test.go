@@ -3,7 +3,6 @@ package manual_test
 import (
 	"bytes"
 	"os"
-	"path"
 	"regexp"
 	"strings"
 	"testing"
@@ -84,20 +83,8 @@ func TestSearch(t *testing.T) {
 	}
 }
 
-// Pages of earlier releases open by their old names. Searches don't lead there.
-func TestOldNames(t *testing.T) {
+func TestPagesForContributorsAreLeftOut(t *testing.T) {
 	m := open(t)
-	for name := range strings.FieldsSeq(`ACTIVATION ALERTS API BENCH INSTALL LICENSING MEASUREMENTS METRICS OPERATING
-		PERFORMANCE PORTAL PROTOCOL PROXY RELIABILITY SDK SECURITY THREATS guides/browsers guides/cluster
-		guides/connecting-a-shop guides/containers guides/exhausted-quota guides/imaging-machines
-		guides/license-files-by-mail guides/licensing-your-application guides/scale guides/single-sign-on
-		guides/usage-statements guides/windows sdk/c sdk/common sdk/conformance sdk/csharp sdk/java sdk/python
-		tutorials/activation tutorials/developer tutorials/operator tutorials/vendor
-		GLOSSARY guides/android guides/react-native guides/waiting-for-a-seat`) {
-		if m.Page(name) == nil || m.Link(strings.ToLower(path.Base(name))) == "" {
-			t.Errorf("%s leads nowhere", name)
-		}
-	}
 	if hits := m.Search("a page for contributors archive"); len(hits) > 0 || m.Page("internals/PROTOCOL") != nil {
 		t.Errorf("pages for contributors are found: %v", hits)
 	}
@@ -112,40 +99,11 @@ func rendered(t *testing.T, m *manual.Manual, name string) string {
 	return string(text)
 }
 
-// Each released address opens its topic in a terminal. In a portal it shows the heading, or forwards to the same topic.
-func TestOldAnchors(t *testing.T) {
-	m := open(t)
-	list, err := os.ReadFile("testdata/released-addresses.txt")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for line := range strings.Lines(string(list)) {
-		words := strings.Fields(line)
-		if words[0] == "#" {
-			continue
-		}
-		page, forwards := rendered(t, m, words[0]), string(m.Forwards(words[0]))
-		for _, anchor := range words[1:] {
-			link := m.Link(words[0] + "#" + anchor)
-			forward := regexp.MustCompile(`id="` + anchor + `">[^<]*<a href="` + link + `[#"]`)
-			if link == "" || !strings.Contains(page, `id="`+anchor+`"`) && !forward.MatchString(forwards) {
-				t.Errorf("%s#%s leads nowhere; in a terminal, to %q", words[0], anchor, link)
-			}
-		}
-	}
-}
-
-func TestOldTopics(t *testing.T) {
+func TestTopicsByName(t *testing.T) {
 	m := open(t)
 	for topic, want := range map[string]string{
-		"OPERATING#backup-restore-verify": "operate/backup", "LICENSING#grants": "operate/seats#grants",
-		"ACTIVATION#upgrade": "install/upgrade#upgrade-the-activation-server", "cluster": "operate/high-availability",
-		"lasting problems": "operate/monitoring#health-problems", "alarms": "reference/prometheus-alerts",
-		"exhausted-quota": "operate/seats#the-quota-is-used-up", "hosting": "sell/hosting",
-		"alarm": "reference/prometheus-alerts", "rules": "sell/license-models",
-		"guides/connection-problems": "operate/troubleshooting#the-application-cant-reach-the-server",
-
-		"docs/operate/api.md": "operate/api", "INSTALL.md": "install/linux",
+		"operate/seats#grants": "operate/seats#grants", "docs/operate/api.md": "operate/api",
+		"hosting": "sell/hosting", "cluster": "operate/high-availability",
 	} {
 		if got := m.Link(topic); got != "help/"+want {
 			t.Errorf("%s leads to %q, want %s", topic, got, want)

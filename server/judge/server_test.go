@@ -16,7 +16,6 @@ import (
 	"muster/admin"
 	"muster/admin/admintest"
 	"muster/engine"
-	"muster/engine/catalog"
 	"muster/protocol"
 )
 
@@ -42,10 +41,9 @@ type (
 	closed struct{ admin.RemotePort }
 )
 
-func (single) Follows() bool                                 { return false }
-func (single) FindDevices(context.Context) []string          { return nil }
-func (single) AsOf() time.Time                               { return time.Time{} }
-func (single) Older(context.Context, catalog.Level) []string { return nil }
+func (single) Follows() bool                        { return false }
+func (single) FindDevices(context.Context) []string { return nil }
+func (single) AsOf() time.Time                      { return time.Time{} }
 
 const token = "the-machines-own-token"
 

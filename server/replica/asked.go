@@ -129,8 +129,10 @@ func (r *Replica) whileTakingPart(mux *http.ServeMux) http.Handler {
 }
 
 // to is how HTTP requests reach another node, also at the host that it has connected from.
-func (r *Replica) to(peer cluster.Peer) *http.Transport {
-	return transport(func(ctx context.Context) (net.Conn, error) { return r.connections.Dial(ctx, peer, cluster.ForAdmin) })
+func (r *Replica) to(peer cluster.Peer) *http.Transport { return toNode(r.connections, peer) }
+
+func toNode(connections *cluster.Connections, peer cluster.Peer) *http.Transport {
+	return transport(func(ctx context.Context) (net.Conn, error) { return connections.Dial(ctx, peer, cluster.ForAdmin) })
 }
 
 // toAddress is how HTTP requests reach a node at its address alone, as the node whose key a seed makes.
@@ -148,10 +150,10 @@ func transport(dial func(context.Context) (net.Conn, error)) *http.Transport {
 // askTime bounds how long another node is waited for. A connection takes two round trips, and an answer one more.
 const askTime = 3 * time.Second
 
-// ask asks a node how it is.
+// ask asks a node how it is. One that is too old counts as away.
 func (r *Replica) ask(ctx context.Context, peer cluster.Peer) (i nodeInfo, ok bool) {
 	i, err := ask(ctx, r.to(peer))
-	return i, err == nil
+	return i, err == nil && !i.tooOld()
 }
 
 func ask(ctx context.Context, to *http.Transport) (i nodeInfo, err error) {
@@ -261,7 +263,7 @@ func (c caughtUp) RoundTrip(q *http.Request) (*http.Response, error) {
 	if err != nil {
 		return nil, err
 	}
-	index, _ := strconv.ParseUint(answer.Header.Get(indexHeader), 10, 64) // none from a leader of an older release
+	index, _ := strconv.ParseUint(answer.Header.Get(indexHeader), 10, 64) // none before the leader takes part
 	answer.Header.Del(indexHeader)
 	for began := time.Now(); c.server.Decider.Stats.Index.Load() < index && time.Since(began) < catchUpTime && q.Context().Err() == nil; {
 		time.Sleep(time.Millisecond)

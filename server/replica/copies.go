@@ -25,7 +25,7 @@ import (
 const metFile = "cluster-starts.json"
 
 // begin notes a start of the data directory, and finds out whether another process takes part as this node, or
-// did since the directory was copied.
+// did since the directory was copied. It also refuses to start beside a leader that is too old.
 func (f *clusterFile) begin(data string, log *slog.Logger) error {
 	next := *f
 	next.Starts = f.Starts.Next(time.Now())
@@ -34,6 +34,8 @@ func (f *clusterFile) begin(data string, log *slog.Logger) error {
 	} else {
 		*f = next
 	}
+	checked := make(chan error, 1)
+	go func() { checked <- checkLeader(f.Seed, f.Peers) }()
 	var lacks cluster.Starts
 	asked := make(chan error, 1)
 	go func() {
@@ -61,7 +63,7 @@ func (f *clusterFile) begin(data string, log *slog.Logger) error {
 	if refused {
 		err = errors.Join(f.runsAt(at, data), err)
 	}
-	return err
+	return errors.Join(err, <-checked)
 }
 
 // renewStart notes a further start of the data directory while the node runs.

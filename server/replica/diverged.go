@@ -89,7 +89,7 @@ func (w *Witness) mayGiveUp(leader uint64, askLeader func() ([]cluster.Reign, er
 	return err
 }
 
-// reignsOf asks the sender of a whole state for its reigns. A node of an earlier release names none.
+// reignsOf asks the sender of a whole state for its reigns.
 func reignsOf(askSender func() (nodeInfo, error)) func() ([]cluster.Reign, error) {
 	return func() ([]cluster.Reign, error) {
 		info, err := askSender()

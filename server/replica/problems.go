@@ -120,6 +120,8 @@ func (v view) problems() (list []string) {
 			say("%s can't connect to node %s at %s: open that port. Until then it takes part over connections of its own, and can't be sent the whole state if it falls far behind", words.Joined(from, "and"), n.Name, n.Address)
 		}
 		switch {
+		case len(v.infos) > 0 && v.infos[i].tooOld():
+			say("node %s %s. It takes no part until you upgrade it", n.Name, v.infos[i].tooOldText())
 		case n.Connected, n.Role == admin.NodeDiverged:
 		case !n.Reachable && v.Leader == "":
 			say("node %s at %s does not answer: start it, or check the network. If so many nodes are lost for good that no majority is left, \"muster cluster recover\" lets one node continue without them", n.Name, n.Address)

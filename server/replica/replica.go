@@ -126,7 +126,7 @@ func Open(server *parts.Parts, config Config) (*Replica, error) {
 	r.pair.known.Store(&known)
 	r.quit, r.stop = context.WithCancel(context.Background())
 	r.connections, err = cluster.Listen(cluster.ConnectionsConfig{
-		Listen: f.Listen, Seed: f.Seed, Starts: f.Starts, Log: server.Log,
+		Listen: f.Listen, Seed: f.Seed, Starts: f.Starts, Log: server.Log, Level: uint8(catalog.OwnLevel), Admit: admitPeer,
 		Met: readMet(server.Data, server.Log), Meet: func(met map[cluster.Key]int64) { writeMet(server.Data, met, server.Log) },
 		Receive: r.receive,
 		Lost:    func(id uint64) { r.with(func(m *cluster.Member) { m.Lost(id) }) },

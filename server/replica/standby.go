@@ -204,7 +204,7 @@ const recordEvery = 10 * time.Second
 func readMainRecord(path string) (m mainRecord, err error) {
 	text, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return m, nil // a standby of an older release, or one that has just joined
+		return m, nil // it has just joined
 	}
 	if err == nil {
 		err = json.Unmarshal(text, &m)

@@ -67,7 +67,7 @@ func standingIn(m *cluster.Members, key cluster.Key) standing {
 	return standsRemoved
 }
 
-// reigns are those of the cluster that has answered. A node of an earlier release names none.
+// reigns are those of the cluster that has answered.
 func (a joinAnswer) reigns() ([]cluster.Reign, error) {
 	if a.Over == nil {
 		return nil, nil
@@ -76,7 +76,7 @@ func (a joinAnswer) reigns() ([]cluster.Reign, error) {
 }
 
 // askStanding asks a node for the standing of the node with this seed, and asks the leader too if the
-// node names one. A node of an older release answers with an error.
+// node names one.
 func askStanding(ctx context.Context, seed []byte, to cluster.Peer) (a joinAnswer, err error) {
 	return askLeader(ctx, seed, to, joinAsk{Stands: true})
 }
@@ -165,7 +165,7 @@ func (f clusterFile) refuseRecovery(ctx context.Context, peer cluster.Peer, run 
 	a, err := askStanding(ctx, f.Seed, peer)
 	refused := refusal{}
 	switch {
-	case errors.As(err, &refused): // it may be starting, or of an older version
+	case errors.As(err, &refused): // it may be starting
 		return fmt.Errorf("the node at %s runs, and has not reported the state of this one yet (%w): wait until it is ready, for with it the cluster may go on; with --force this node takes over, and the others stop serving when they hear of it", peer.Address, refused)
 	case err != nil:
 		return nil // nothing answers there

@@ -95,7 +95,7 @@ func OpenWitness(config WitnessConfig) (*Witness, error) {
 	w.Name, w.Address = w.file.Name, w.file.Address
 	w.asked = newNodeListener()
 	w.connections, err = cluster.Listen(cluster.ConnectionsConfig{
-		Listen: w.file.Listen, Seed: w.file.Seed, Starts: w.file.Starts, Log: w.log,
+		Listen: w.file.Listen, Seed: w.file.Seed, Starts: w.file.Starts, Log: w.log, Level: uint8(catalog.OwnLevel), Admit: admitPeer,
 		Met: readMet(config.Data, w.log), Meet: func(met map[cluster.Key]int64) { writeMet(config.Data, met, w.log) },
 		Receive:  func(message []byte) { w.with(func(m *cluster.Member) { m.Receive(message) }) },
 		Lost:     func(id uint64) { w.with(func(m *cluster.Member) { m.Lost(id) }) },
@@ -282,8 +282,7 @@ func (w *Witness) maintain(ctx context.Context) error {
 
 // ask asks a node how it is.
 func (w *Witness) ask(ctx context.Context, peer cluster.Peer) (nodeInfo, error) {
-	dial := func(ctx context.Context) (net.Conn, error) { return w.connections.Dial(ctx, peer, cluster.ForAdmin) }
-	return ask(ctx, transport(dial))
+	return ask(ctx, toNode(w.connections, peer))
 }
 
 func (w *Witness) free() (uint64, error) {

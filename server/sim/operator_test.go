@@ -169,7 +169,8 @@ func (e *projectEdit) share(m []string) error {
 
 func (r *runner) setAddresses(s *statement, m []string) error {
 	return r.operator(s, func(c *engine.Core) error {
-		return c.Edit.SetAddresses(strings.Split(m[1], ", "))
+		c.Edit.SetAddresses(strings.Split(m[1], ", "))
+		return nil
 	})
 }
 

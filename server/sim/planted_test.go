@@ -102,7 +102,7 @@ var plants = []plant{
 	},
 	{
 		"a credit is not in the journal", "engine/scan_credit.go",
-		"		c.write(&c.creditIndex.effect)\n", "		if c.index%16 > 0 {\n			c.body = e.append(c.body)\n		}\n		c.creditIndex.effect.apply(c)\n",
+		"	c.write(&c.creditIndex.effect)\n", "	if c.index%16 > 0 {\n		c.body = e.append(c.body)\n	}\n	c.creditIndex.effect.apply(c)\n",
 	},
 	{
 		"the client sends before it keeps", "client/queue.go",

@@ -15,8 +15,7 @@ import (
 // so it votes. But devices may not find it, so it leads only if no other node can. And it gives its place up to a
 // process with the same key that does answer at the address.
 
-// Misplaced says whether this node is misplaced. Nodes of earlier releases don't say at which address they have
-// reached it, so each of their connections counts as one to the listed address.
+// Misplaced says whether this node is misplaced.
 func (l *Connections) Misplaced() (misplaced bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

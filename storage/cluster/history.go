@@ -38,7 +38,7 @@ func (r *Raft) Diverge(leader uint64) {
 // mark identifies an entry.
 type mark struct {
 	index, term uint64
-	// times are those of Raft.times. There are none if the entry is not kept any more, or comes from an earlier release.
+	// times are those of Raft.times. There are none if the entry is not kept any more.
 	times []byte
 }
 

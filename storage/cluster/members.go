@@ -156,7 +156,7 @@ func (m *Members) Rename(self Key) {
 
 // rank begins the new name in a pair, so that the standby wins if both nodes are promoted. The winner takes its own
 // counts at the promotion as common to both. That holds for the standby only: the main may have counted alone.
-// The two characters sort after and before those of [NewID], so earlier releases choose the same winner.
+// The two characters sort after and before those of [NewID].
 func (m *Members) rank(self Key) string {
 	standby, isPair := m.Of(Standby)
 	switch {

@@ -24,7 +24,7 @@ const (
 	reignsKeptLeast = 64
 )
 
-// is ignores Empty, which a leader of an earlier release drops.
+// is ignores Empty, which stored reigns may lack.
 func (r Reign) is(other Reign) bool {
 	r.Empty = other.Empty
 	return r == other

@@ -89,9 +89,7 @@ func showReport(t *table, r *admin.Report) {
 
 // showReportNotes prints what has no column.
 func showReportNotes(t *table, i *admin.ItemReport) {
-	if i.UsedText != "" { // servers up to 0.3.0 send none
-		t.line("%s: %s: %s", i.Item, cmp.Or(i.Description, i.Product), i.UsedText)
-	}
+	t.line("%s: %s: %s", i.Item, cmp.Or(i.Description, i.Product), i.UsedText)
 	if i.Needed > 0 {
 		t.line("%s: %s", i.Item, i.NeededText())
 	}

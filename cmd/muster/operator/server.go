@@ -24,7 +24,7 @@ func (a *connection) statusCommand() *cobra.Command {
 		if err := s.call(http.MethodGet, remote.Path("server"), nil, &v); err != nil {
 			return err
 		}
-		s.problems(v.AllProblems())
+		s.problems(v.Problems)
 		s.notices(v.Addresses.Warnings)
 		for _, over := range v.Surplus {
 			s.notices([]string{fmt.Sprintf("item %s: %s; \"muster item seats %[1]s\" lists the devices",

@@ -241,12 +241,3 @@ func TestPortalViewer(t *testing.T) {
 	b.logIn("eyes", "battery staple")
 	b.Sees("Needs attention")
 }
-
-// Alerts of 1.2 link to anchors on pages that have been split since.
-func TestPortalFollowsAnOldHelpAddress(t *testing.T) {
-	proof.Long(t)
-	b := newBrowser(t, newShowcase(t).world)
-	b.logIn("eyes", showcasePassword)
-	b.Open("help/OPERATING#lasting-problems")
-	b.Holds(`location.href.endsWith("help/operate/monitoring#health-problems")`)
-}

@@ -1,6 +1,6 @@
 // Package stored makes a test fail when a stored object gets a field that older nodes of a cluster could lose unnoticed.
-// fields.txt lists the fields that are settled: every release with clusters knows them, they wait until all nodes know
-// them, or their line says why they need not.
+// fields.txt lists the fields that are settled: the last release knows them, they wait until all nodes know them, or
+// their line says why they need not.
 package stored
 
 import (
@@ -25,8 +25,8 @@ func CheckFields(t *testing.T, types ...reflect.Type) {
 	for _, of := range types {
 		for _, path := range paths(of, of.Name()) {
 			if !known[path] {
-				t.Errorf("the stored field %s is new: add it to engine/catalog/newerfields.go, "+
-					"and then to internal/testing/stored/fields.txt", path)
+				t.Errorf("the stored field %s is new: set it only after Core.RequireLevel with a new level, "+
+					"and add it to internal/testing/stored/fields.txt", path)
 			}
 		}
 	}

@@ -530,10 +530,6 @@
     if (wrong) { wrong.focus(); wrong.scrollIntoView({ block: "center" }); }
   };
   document.addEventListener("DOMContentLoaded", () => arrive(document));
-  document.addEventListener("DOMContentLoaded", () => { // an address of an earlier manual
-    const link = document.getElementById(location.hash.slice(1))?.querySelector(".moved > a");
-    if (link) location.replace(link.href);
-  });
   document.addEventListener("htmx:afterSwap", () => unveil());
   document.addEventListener("htmx:load", (event) => { if (event.target !== document.body) arrive(event.target); });
   document.addEventListener("htmx:pushedIntoHistory", showFilters);
