@@ -59,7 +59,6 @@ func TestMachineTick(t *testing.T) {
 		b.call("GET", "entitlements?limit=1", "", &list)
 		return list.Entitlements[0].Items[0], page
 	}
-	const needs = "0.3.0" // the first release with the term, which no page names
 	for _, c := range []struct {
 		article, tick, want string
 	}{{"reader-pro", "bound", "bound"}, {"reader-pro", "any", ""}, {"tick", "bound", "bound"}, {"tick", "any", ""}, {"none", "any", ""}, {"none", "bound", "bound"}} {
@@ -67,61 +66,15 @@ func TestMachineTick(t *testing.T) {
 		if ticked := slices.Contains(form, "bound"); ticked != (c.article == "tick") {
 			t.Errorf("%s: at first the tick is %v", c.article, ticked)
 		}
-		if sold, page := sell(c.article, "machine", c.tick); sold["Machine"] != c.want || strings.Contains(page, needs) {
+		if sold, page := sell(c.article, "machine", c.tick); sold["Machine"] != c.want {
 			t.Errorf("%s sold with the tick %s: %v\n%s", c.article, c.tick, sold, page)
 		}
 	}
-	if _, page := sell("site"); strings.Contains(page, needs) {
-		t.Error("the license of a site is bound to machines")
+	if _, page := sell("tick", "serverVersion", "muster 1.3.0"); !strings.Contains(page, "<dd>1.3.0</dd>") {
+		t.Errorf("the version of the server is missing:\n%s", page)
 	}
-
-	// the server of the customer does not know the term
-	for _, article := range []string{"tick", "none"} {
-		if sold, page := sell(article, "machine", "bound", "serverVersion", "0.2.0"); sold["Machine"] != "" || strings.Contains(page, needs) || !strings.Contains(page, "<dd>0.2.0</dd>") || !strings.Contains(page, "does not know it: Machine: bound") {
-			t.Errorf("%s for an old server: %v\n%s", article, sold, page)
-		}
-	}
-	if page := v.sends("entitlements", 422, "customer", "Acme", "template", "tick", "serverVersion", "old"); !strings.Contains(page, "is no release of muster") {
-		t.Errorf("a server of no version:\n%s", page)
-	}
-}
-
-// Staff and customers see which server a license needs, before and after a change, unless all since 1.0 will do.
-func TestNeedsInPortals(t *testing.T) {
-	b := newBed(t)
-	v := b.owner()
-	e := b.sold("Acme")
-	path := "entitlements/" + e.License
-	b.call("PATCH", path, `{"terms": {"Machine": "any"}}`, nil)
-	const newer = "Machine: bound\nMachinesPerUser: 2"
-	if page := v.sends(path, 200, "terms", newer); !strings.Contains(page, "Servers need muster 1.0.0 or newer") {
-		t.Errorf("the preview:\n%s", page)
-	}
-	if page := v.sends(path, 200, "quota", "30"); !strings.Contains(page, "Machine: bound") || strings.Contains(page, "0.3.0") {
-		t.Errorf("the offer in a preview:\n%s", page)
-	}
-	const sentence = "Your server needs muster 1.0.0 or newer."
-	v.opens(e.Link)
-	if page := v.opens(b.CustomerURL + "licenses/" + e.License); strings.Contains(page, "Your server needs") {
-		t.Error("a license that all servers read asks for a new one")
-	}
-	v.sends(path, 200, "terms", "Machine: bound", "seen", "yes")
-	b.call("POST", path+"/activation", `{"servers": "`+one+`"}`, nil)
-	if page := v.opens(b.CustomerURL + "licenses/" + e.License); strings.Contains(page, "0.3.0") {
-		t.Errorf("the customer's page names a release before 1.0:\n%s", page)
-	}
-	v.sends(path, 200, "terms", newer, "seen", "yes")
-	for _, at := range []string{"", "/print"} {
-		if page := v.opens(b.CustomerURL + "licenses/" + e.License + at); !strings.Contains(page, sentence) {
-			t.Errorf("the customer's page %q:\n%s", at, page)
-		}
-	}
-	if page := v.sends(path, 200, "serverVersion", "ee6f649"); !strings.Contains(page, "does not know it: Machine: bound") {
-		t.Errorf("the preview for an older server:\n%s", page)
-	}
-	v.sends(path, 200, "serverVersion", "ee6f649", "seen", "yes")
-	if page := v.opens(b.CustomerURL + "licenses/" + e.License); strings.Contains(page, "Your server needs") {
-		t.Error("the next file is not for the customer's server")
+	if page := v.sends("entitlements", 422, "customer", "Acme", "template", "tick", "serverVersion", "1.2.0"); !strings.Contains(page, "upgrade that server") {
+		t.Errorf("an old server:\n%s", page)
 	}
 }
 

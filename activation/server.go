@@ -137,8 +137,8 @@ func (s *Server) noteUpgrade() {
 	log := s.config.Log
 	log.Warn("this muster-vendor has changed the format of the database: older ones can't open it any more", "data", s.config.Data, "from", u.From, "to", u.To)
 	if u.Rebound {
-		log.Warn("sales are bound to machines again, as in version 0.3.0-pre2, unless they say Machine: any; " +
-			"check the licenses that version 0.3.0 sold, which may lack Machine: bound")
+		log.Warn("sales are bound to machines again, as before the previous upgrade, unless they say Machine: any; " +
+			"check the licenses that were sold since that upgrade, which may lack Machine: bound")
 	}
 	log.Info("the way back to the older muster-vendor is \"muster-vendor restore\" with this backup; "+
 		"it expires like the scheduled backups", "backup", u.Backup)

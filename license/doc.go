@@ -24,7 +24,7 @@
 //
 //   - file.go, status.go, item.go, itemcheck.go, fields.go: a license file and its items, their grammar and their checks
 //   - chargeway.go, period.go, values.go, offline.go: the terms that have rules of their own
-//   - termtable.go, extends.go, releases.go: each term in words, what a revision takes away, and which release knows a term
+//   - termtable.go, extends.go: each term in words, and what a revision takes away
 //   - sign.go, parse.go, text.go, vendorkey.go, enclosed.go: making and reading signed files, and the vendor's keys
 //   - decoding.go, repair.go, rebuild.go: undoing what mail and editors did to a text
 //   - certificate.go, terms.go, merkle.go, grant.go, binary.go: what a device verifies, and its binary forms

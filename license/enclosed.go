@@ -12,7 +12,7 @@ import (
 //	# SignedBy: Acme Inc
 //	# SigningKey: 32 bytes in base64
 //
-// Comments are the only lines that servers of all releases skip; Release1 refuses any text below the block.
+// Comments are the only lines that servers without this function skip.
 const (
 	signedByName   = "SignedBy:"
 	signingKeyName = "SigningKey:"

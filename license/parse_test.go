@@ -215,7 +215,7 @@ func TestParseMail(t *testing.T) {
 // What Sign writes, Parse reads back as the same file, and writing that gives the same bytes. [FILE-1]
 func TestSignParseRoundTrip(t *testing.T) {
 	rich := exampleFile(t)
-	rich.Issued = release2Time
+	rich.Issued = signer2Time
 	for way := Scan; way <= ConcurrentInstance; way++ {
 		it := NewItem(way)
 		it.ID, it.Product, it.Quota, it.Start, it.Expiry = "way-"+way.String(), "p", QuotaMax, 0, timeMax
@@ -304,8 +304,8 @@ func TestOfflineForOfEachRelease(t *testing.T) {
 		{"first release", "OfflineFor: 7d", newYear2026, 0},
 		{"first release, a choice that had no effect", "OfflineFor: 3d", newYear2026, 0},
 		{"first release, used today", "OfflineFor: 7d\n  FreeCap: 5", newYear2027, 0},
-		{"second release", "OfflineFor: 3d", release2Time, 3},
-		{"second or third release", "OfflineFor: 3d", release3Time, 0},
+		{"second release", "OfflineFor: 3d", signer2Time, 3},
+		{"second or third release", "OfflineFor: 3d", signer3Time, 0},
 		{"third release, without FreeCap", "OfflineFor: 3d\n  Machine: bound", newYear2027, 0},
 		{"third release, a week without FreeCap", "OfflineFor: 7d\n  Machine: bound", newYear2027, 0},
 		{"fourth release, without FreeCap", "OfflineFor: 3d\n  Machine: bound\n" + key, newYear2027, 3},

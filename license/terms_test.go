@@ -71,7 +71,7 @@ func TestExtendedTermsInTheText(t *testing.T) {
 		}
 		var written []string
 		for _, f := range it.Fields() {
-			if Since(f.Name) == Release4 {
+			if firstSigners[f.Name] == signer4 {
 				written = append(written, f.Name+": "+f.Value)
 			}
 		}

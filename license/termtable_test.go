@@ -2,6 +2,8 @@ package license
 
 import (
 	"reflect"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -70,5 +72,24 @@ func TestShorterOfflineUseIsALoss(t *testing.T) {
 		if len(changes) != 1 || changes[0].Loss != c.want {
 			t.Errorf("from %q to %q: got %+v, want one change with the loss %q", c.was, c.is, changes, c.want)
 		}
+	}
+}
+
+// A server refuses a file with a field that it does not know. [FILE-6]
+func TestOldestServerKnowsEveryField(t *testing.T) {
+	known := strings.Fields(`LicenseId Alias LicenseTextVersion OrganizationID LicenseStatus Revision Trial Issued Activated
+		ServerUUID Bindings Standby ItemId Description Product Versions Edition Deployment Modules ChargeWay Quota Start Expiry
+		Grace OfflineFor Tolerance FromFirstUse DependsOn Networks Domains ExtraSuffixes FreeCap OveruseBudget ActiveTime
+		Revoked SlotCeiling Credit Machine Every Borrow UpdatesUntil Values MachinesPerUser`)
+	check := func(name string) {
+		if !slices.Contains(known, name) {
+			t.Errorf("servers of 1.3 refuse %s: --for and serverVersion must refuse it for them, see issue.ServerVersion", name)
+		}
+	}
+	for _, rule := range headerFields {
+		check(rule.name)
+	}
+	for _, rule := range itemFields {
+		check(rule.name)
 	}
 }

@@ -169,3 +169,15 @@ func TestRenewalNamesSubscriptionThatItLeavesOut(t *testing.T) {
 		t.Errorf("%+v", done)
 	}
 }
+
+// A note alone makes no new file, whatever form its terms have there.
+func TestNoteMakesNoFile(t *testing.T) {
+	b := newBed(t)
+	e := b.sold("200001", `, "terms": {"OfflineFor": "7d", "Quota": 5}`)
+	b.call("POST", "entitlements/"+e.License+"/activation", `{"servers": "`+one+`"}`, 200, nil)
+	var amended Amended
+	b.call("PATCH", "entitlements/"+e.License, `{"note": "called"}`, 200, &amended)
+	if len(amended.Changes) > 0 || amended.File != nil || amended.Entitlement.Items[0]["OfflineFor"] != "7d" {
+		t.Errorf("a note changes %+v", amended)
+	}
+}

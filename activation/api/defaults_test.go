@@ -23,9 +23,6 @@ func TestTemplateKeepsDefaults(t *testing.T) {
 		if got != c.want {
 			t.Errorf("a template with %q sells %s, want %s", c.defaults, got, c.want)
 		}
-		if old := b.sold("200001", `, "serverVersion": "0.2.0"`); old.Needs != nil || old.Unbound != nil {
-			t.Errorf("for an old server: needs %v, unbound %v; want neither", old.Needs, old.Unbound)
-		}
 	}
 	b.refused(b.staff, localToken, "PUT", "templates/reader", fmt.Sprintf(template, `, "defaults": ["x"]`), "invalid")
 }

@@ -76,7 +76,7 @@ func (h *hostedLicense) refuseBeyondCap(x *apiRequest, item string) error {
 		return err
 	}
 	return web.Conflict("%s, and host %s has not accepted the exception. It now gets a license file of the present "+
-		"signing key: try again in a minute. If the host runs muster 1.0, upgrade it first", spent, h.link.Name)
+		"signing key: try again in a minute", spent, h.link.Name)
 }
 
 // buyersRemedy advises waiting only if the host names a day on which a seat can be freed.

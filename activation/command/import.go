@@ -76,7 +76,7 @@ func (t *tableImport) run(c *cobra.Command, file string) error {
 
 // show sends the table, and prints the answer.
 func (t *tableImport) show(c *cobra.Command, client *remote.Client, table []byte, out io.Writer) error {
-	done := api.Imported{Mails: -1} // a server of 1.0.0 does not count them
+	var done api.Imported
 	err := client.Send(c.Context(), http.MethodPost, t.path(c), "text/csv", table, &done)
 	if err != nil {
 		return err
@@ -141,7 +141,7 @@ func (t *tableImport) printSales(w io.Writer, done *api.Imported) {
 		printCells(w, words.Plural(done.Unpaid, "unpaid or refunded row is", "unpaid or refunded rows are")+" not sold")
 	}
 	switch {
-	case done.Mails < 0 || done.Refused > 0: // the number is not known
+	case done.Refused > 0: // the number is not known
 	case t.preview && done.Mails > 0:
 		printCells(w, done.MailNote()+"; --no-mail sends none")
 	default:

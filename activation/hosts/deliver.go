@@ -112,14 +112,10 @@ func (l *Link) Revisions(ctx context.Context) (map[string]uint32, error) {
 	return revisions, nil
 }
 
-// keepReceipt stores a text with the project. A host with a node of muster 1.0 refuses that, and serves without it.
+// keepReceipt stores a text with the project.
 func (l *Link) keepReceipt(ctx context.Context, p Project, receipt string) error {
 	change := map[string]string{"receipt": receipt}
-	err := l.call(ctx, request{method: http.MethodPatch, path: pathOf("projects", p.ID()), body: change}, nil)
-	if refused(err, http.StatusBadRequest) || refused(err, http.StatusConflict) {
-		return nil
-	}
-	return err
+	return l.call(ctx, request{method: http.MethodPatch, path: pathOf("projects", p.ID()), body: change}, nil)
 }
 
 // Receipts returns the receipts of all projects that have one.

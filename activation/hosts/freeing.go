@@ -15,7 +15,7 @@ import (
 var (
 	ErrNoSeat = errors.New("the device has no seat of this license")
 	ErrCap    = errors.New("no more seats can be freed now")
-	// ErrWaiver means that the host runs muster 1.0 or older, or that another key has signed its license file.
+	// ErrWaiver means that another key has signed the host's license file.
 	ErrWaiver = errors.New("the host does not accept the waiver")
 )
 
@@ -46,7 +46,7 @@ func (l *Link) free(ctx context.Context, itemName string, uuid license.UUID, w *
 	}{itemName, w}
 	path := pathOf("devices", uuid.String(), "free-seat")
 	err := l.call(ctx, request{method: http.MethodPost, path: path, body: body}, nil)
-	if w != nil && (refused(err, http.StatusBadRequest) || refused(err, http.StatusUnprocessableEntity)) {
+	if w != nil && refused(err, http.StatusUnprocessableEntity) {
 		return ErrWaiver
 	}
 	return err

@@ -118,7 +118,7 @@ type device struct {
 type seat struct {
 	Item, Project        string
 	Held, Surplus, Freed bool
-	Freeing              string // "" if it can't be freed; a host with muster 1.0 does not say
+	Freeing              string // "" if it can't be freed
 	IdleSeconds          int64
 }
 

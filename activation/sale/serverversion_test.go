@@ -2,24 +2,20 @@ package sale
 
 import "testing"
 
-// [FILE-6]
-func TestLicenseHasOnlyTermsThatItsServerKnows(t *testing.T) {
+func TestServerVersionIsChecked(t *testing.T) { // [FILE-6]
 	s := newShop(t)
-	const order = `"template": "forever", "hosted": false`
-	e := s.sell(order)
-	s.want("for any server", termsOf(e.Items, "UpdatesUntil"), "app 2027-12-30")
-	e = s.amend(e, `"serverVersion": "0.2.0"`)
-	s.want("for an old server", termsOf(e.Items, "UpdatesUntil"), "app")
-	s.want("left out", spaced(e.LeftOut), "[UpdatesUntil: 2027-12-30 of item app]")
-	refuse(s, s.amending(e), `"terms": {"Machine": "bound"}`, "have the customer upgrade")
-	e = s.amend(e, `"serverVersion": "", "terms": {"Machine": "bound"}`)
-	s.want("after the upgrade", termsOf(e.Items, "Machine"), "app bound")
-}
-
-func TestServerVersionIsStoredAsItsRelease(t *testing.T) {
-	s := newShop(t)
-	for given, want := range map[string]string{" ": "", "ec3f8f0": "0.2.0 (ec3f8f0)", "muster 99.1.0 linux": "99.1.0"} {
+	for given, want := range map[string]string{" ": "", "1.3.0": "1.3.0", "muster 99.1.0 linux": "99.1.0"} {
 		s.want(given, s.sell(ownServers+`, "serverVersion": "`+given+`"`).ServerVersion, want)
 	}
-	refuse(s, s.TakeOrder, maria+ownServers+`, "serverVersion": "latest"`, "is no release of muster")
+	refuse(s, s.TakeOrder, maria+ownServers+`, "serverVersion": "latest"`, "is no version of muster")
+	refuse(s, s.TakeOrder, maria+ownServers+`, "serverVersion": "1.2.0"`, "upgrade that server")
+	refuse(s, s.amending(s.sell(ownServers)), `"serverVersion": "1.2.0"`, "upgrade that server")
+}
+
+func TestStoredServerVersionMayStay(t *testing.T) { // [FILE-6]
+	const stored = "0.2.0 (ec3f8f0)"
+	e := Record{ServerVersion: stored}
+	if err := e.setServerVersion(stored); err != nil || e.ServerVersion != stored {
+		t.Errorf("got %q, %v; want %q", e.ServerVersion, err, stored)
+	}
 }

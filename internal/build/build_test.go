@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"muster/license"
+	"muster/license/issue"
 )
 
 const someCommit = "235858ce238fa531e91f50be59fe9d27126912c4"
@@ -45,12 +45,12 @@ func TestCommitOfBuildsByGo(t *testing.T) {
 	}
 }
 
-// A vendor passes the output of "muster --version" to --for, and can then sell every term that this server knows.
+// A vendor passes the output of "muster --version" to --for.
 func TestVendorsRecognizeThisVersion(t *testing.T) {
 	for _, commit := range []string{"", someCommit, someCommit + changed} {
 		version := versionOf(strings.TrimSpace(sources), commit)
-		if got, err := license.ParseRelease("muster " + version); got != license.Today {
-			t.Errorf("%s is taken for %v (%v), want the newest version", version, got, err)
+		if got, err := issue.ServerVersion("muster " + version); got != version {
+			t.Errorf("%s is taken for %v (%v), want it unchanged", version, got, err)
 		}
 	}
 }

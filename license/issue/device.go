@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 
 	"muster/internal/deviceuses"
+	"muster/internal/words"
 	"muster/license"
 )
 
@@ -30,7 +31,7 @@ func (d Device) ItemOf(f *license.File) (license.Item, error) {
 		}
 		ids = append(ids, it.ID)
 	}
-	return license.Item{}, fault(0, "ItemId", "say which item of license %s the device gets: %s", f.LicenseID, listed(ids, " or "))
+	return license.Item{}, fault(0, "ItemId", "say which item of license %s the device gets: %s", f.LicenseID, words.Joined(ids, "or"))
 }
 
 // End is the unix second at which the license ends if it is issued at another one. It refuses what the item does not

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"muster/internal/calendar"
+	"muster/internal/words"
 	"muster/license"
 )
 
@@ -79,7 +80,7 @@ func ModelNames() string {
 	for _, m := range Models {
 		names = append(names, m.Name)
 	}
-	return listed(names, " or ")
+	return words.Joined(names, "or")
 }
 
 // ParseModel finds a model by its name, in any case and also with blanks for hyphens. "" is no model.
@@ -106,7 +107,7 @@ func (m Model) Terms(item []license.Field) ([]license.Field, error) {
 	if err == nil && m.ways != nil && !slices.Contains(m.ways, way) {
 		return nil, fault(given.Line, given.Name,
 			"a %s license is charged by %s, not by %s; leave the charge way out, "+
-				"or choose another model", m.Name, listed(strings.Split(join(m.ways), ", "), " or "), way)
+				"or choose another model", m.Name, words.Joined(strings.Split(join(m.ways), ", "), "or"), way)
 	}
 	for _, f := range m.fixed {
 		item = withDefault(item, f.Name, f.Value)
