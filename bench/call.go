@@ -3,7 +3,6 @@ package bench
 import (
 	"bufio"
 	"bytes"
-	"context"
 	"crypto/rand"
 	"errors"
 	"fmt"
@@ -30,22 +29,16 @@ type call struct {
 	in      *bufio.Reader
 }
 
-// run asks on a new connection. It then closes the connection, unless the way is [Released].
+// run asks on a new connection, and closes it.
 func (c *call) run(e *exchange, message []byte) {
 	plain, err := c.first(message, e.request.ID)
 	if err != nil {
 		c.fail(e, err)
 		return
 	}
-	way := c.link.gateway.fleet.load.Way
-	if way != Released {
-		_ = c.conn.Close()
-	}
-	c.succeed(e, way)
+	_ = c.conn.Close()
+	c.succeed(e)
 	c.link.deliver(plain)
-	if way == Released {
-		c.readKept()
-	}
 }
 
 // lock takes the link's lock. Calls queue for it one at a time, so that datagrams don't wait behind thousands of them.
@@ -76,20 +69,16 @@ func (c *call) fail(e *exchange, err error) {
 	s.pause(e, time.Now())
 }
 
-// succeed ends the first exchange of a connection.
-func (c *call) succeed(e *exchange, way Way) {
+// succeed ends the exchange of a connection.
+func (c *call) succeed(e *exchange) {
 	s := c.link
 	c.lock()
 	defer c.unlock()
 	s.release(s.poolOf(e))
 	s.finish(e)
-	switch way {
-	case Datagram: // so an SDK finds out whether datagrams get through
+	if s.gateway.fleet.load.Way == Datagram { // so an SDK finds out whether datagrams get through
 		s.appendDatagram(c.device, protocol.Request{Kind: protocol.KindPing, ID: landed}, time.Now())
 		_ = s.send() // an error: the load is over
-	case Released:
-		_ = c.conn.SetDeadline(time.Time{}) // after an error, the next read fails too
-		s.kept[c.device] = c
 	}
 }
 
@@ -153,49 +142,6 @@ func (c *call) handshake() error {
 	defer c.unlock()
 	c.link.tickets[c.device] = c.ticket
 	return nil
-}
-
-// readKept delivers the further answers on a connection, until it is closed.
-func (c *call) readKept() {
-	defer c.closeKept()
-	defer context.AfterFunc(c.link.ctx, c.closeKept)()
-	for {
-		record, err := readRecord(c.in)
-		if err != nil {
-			return
-		}
-		c.link.deliver(c.takeKept(record))
-	}
-}
-
-// takeKept returns the answer in a reply on a kept connection, or nil if the device does not wait for it.
-func (c *call) takeKept(record []byte) []byte {
-	s := c.link
-	c.lock()
-	defer c.unlock()
-	e := s.exchanges[c.device]
-	if e == nil || s.kept[c.device] != c {
-		return nil
-	}
-	plain, err := s.open(nil, record, &c.ticket, e.request.ID)
-	if err != nil {
-		return nil
-	}
-	if _, ok := e.answerTo(plain); !ok {
-		return nil
-	}
-	s.finish(e)
-	return plain
-}
-
-func (c *call) closeKept() {
-	s := c.link
-	_ = c.conn.Close()
-	c.lock()
-	defer c.unlock()
-	if s.kept[c.device] == c {
-		delete(s.kept, c.device)
-	}
 }
 
 func (c *call) seal(message []byte) []byte {

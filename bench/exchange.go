@@ -72,16 +72,12 @@ func (s *separate) poolOf(e *exchange) *pool {
 // beginRound sends the request.
 func (s *separate) beginRound(e *exchange, now time.Time) {
 	e.began = now
-	switch kept := s.kept[e.device]; {
-	case e.byDatagram:
-		s.appendDatagram(e.device, e.request, now)
-		s.timers.set(e, sentOnce, now.Add(resendTime+rand.N(resendTime/4)))
-	case kept != nil:
-		_, _ = kept.conn.Write(kept.seal(protocol.AppendRequest(nil, &e.request))) // an error: the server closed it
-		s.timers.set(e, pausing, now.Add(LossTime))
-	default:
+	if !e.byDatagram {
 		s.connect(e)
+		return
 	}
+	s.appendDatagram(e.device, e.request, now)
+	s.timers.set(e, sentOnce, now.Add(resendTime+rand.N(resendTime/4)))
 }
 
 // expire takes the next step of each exchange whose timer has ended.

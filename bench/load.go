@@ -21,8 +21,8 @@ type Load struct {
 	Way Way `yaml:"way" json:"way,omitempty"`
 	// OneAddress puts separate devices behind one address, as a site is behind a NAT.
 	OneAddress bool `yaml:"one-address" json:"oneAddress,omitempty"`
-	// Floating lets devices renew a floating seat in each slot: by [Datagram], or by [Connection] as the SDKs
-	// of 1.0.0 do. Empty: their seats don't float.
+	// Floating lets devices renew a floating seat in each slot: by [Datagram], or by [Connection].
+	// Empty: their seats don't float.
 	Floating Way `yaml:"floating" json:"floating,omitempty"`
 	// ByGrants lets floating devices choose their moments by their grants, as the SDKs do. A schedule then only
 	// says how long the load lasts.
@@ -129,8 +129,8 @@ func (l *Load) Check() error {
 			faults = append(faults, fmt.Errorf(format, a...))
 		}
 	}
-	fault(l.Way.Separate() && !slices.Contains([]Way{Datagram, Connection, HTTP, Released}, l.Way),
-		"way %q: expected datagram, connection, http, released or shared", l.Way)
+	fault(l.Way.Separate() && !slices.Contains([]Way{Datagram, Connection, HTTP}, l.Way),
+		"way %q: expected datagram, connection, http or shared", l.Way)
 	fault(l.Way.Separate() && (l.UDP || l.PerRecord > 1), "way %s: --udp and --per-record are for --way shared", l.Way)
 	fault(!l.Way.Separate() && l.OneAddress, "--one-address is for every --way but shared")
 	fault(!slices.Contains([]Way{"", Datagram, Connection}, l.Floating),

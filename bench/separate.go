@@ -39,7 +39,6 @@ type separate struct {
 	server    netip.AddrPort
 	tickets   []Ticket          // by device; zero before its first contact
 	exchanges map[int]*exchange // by device
-	kept      map[int]*call     // by device: open connections of the way [Released]
 	timers    timers
 	connects  pool    // of requests that begin with a connection
 	fallbacks pool    // of requests that begin with a datagram
@@ -64,7 +63,7 @@ func newSeparate(g *gateway, first int, server netip.AddrPort) (*separate, error
 	s := &separate{
 		gateway: g, told: &g.fleet.Told, first: first, server: server, echo: load.Echo.IsValid(), setup: g.conn.Ticket(),
 		tickets: make([]Ticket, len(g.devices)), answers: make(chan []byte, openFlights),
-		exchanges: map[int]*exchange{}, kept: map[int]*call{},
+		exchanges: map[int]*exchange{},
 	}
 	s.ownAddresses = !load.OneAddress && addressOf(0, server.Addr()).IsValid() && len(g.devices) <= loopbackAddresses
 	s.connects.free = connectsMax
@@ -141,14 +140,8 @@ func (s *separate) goesByDatagram(f *flight) bool {
 	return f.request.Kind == protocol.KindReport || renewal && load.Floating == Datagram
 }
 
-// forget drops the ticket and the connection of a device, because a new one takes its place.
-func (s *separate) forget(device int) {
-	s.tickets[device] = Ticket{}
-	if kept := s.kept[device]; kept != nil {
-		_ = kept.conn.Close()
-		delete(s.kept, device)
-	}
-}
+// forget drops the ticket of a device, because a new one takes its place.
+func (s *separate) forget(device int) { s.tickets[device] = Ticket{} }
 
 // appendDatagram seals a request for the next send. The caller holds s.mu.
 func (s *separate) appendDatagram(device int, r protocol.Request, now time.Time) {

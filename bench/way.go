@@ -30,8 +30,6 @@ const (
 	Connection Way = "connection"
 	// HTTP posts each request on a new connection.
 	HTTP Way = "http"
-	// Released keeps a connection until the server closes it, as the Go and native SDKs up to 0.3.0 do.
-	Released Way = "released"
 )
 
 // Separate says whether each device has its own ticket and address. The empty way is [Shared].

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"muster/license"
-	"muster/protocol"
 )
 
 // Borrow checks in for a seat that the device keeps without contact until a time [BORROW-1]. Only
@@ -31,11 +30,7 @@ func (c *Client) BorrowBy(until time.Time, checkIn func(Extras) (*license.Grant,
 	case !until.After(c.Now()):
 		return fmt.Errorf("client: %w: a seat until %s UTC, which is over", ErrUse, until.UTC().Format(time.DateTime))
 	}
-	g, err := checkIn(Extras{borrowUntil: until})
-	if err == nil && g.Flags&license.GrantBorrowed == 0 {
-		older := text{"the license server does not lend this seat", "have the operator upgrade the license server"}
-		return &Error{Code: protocol.BorrowNotLicensed, Item: g.LicenseID + "/" + g.ItemID, narrowed: older}
-	}
+	_, err := checkIn(Extras{borrowUntil: until})
 	return err
 }
 

@@ -42,9 +42,8 @@ type CheckOptions struct {
 }
 
 // Check tests each address of a license key step by step, and says which step fails and what helps.
-// It takes no seat, counts no use and leaves no device on the server. A server of an earlier
-// release can't tell about licenses and their quota: that step is skipped. A device license has one step,
-// without a network; package client/spool also tests the application's directory.
+// It takes no seat, counts no use and leaves no device on the server. A device license has one step, without a
+// network; package client/spool also tests the application's directory.
 //
 // A failed step is no error. Errors are options that can't be read, and a ctx that was canceled.
 func Check(ctx context.Context, o CheckOptions) (*Diagnosis, error) {
@@ -213,13 +212,6 @@ func (c *addressCheck) probe(ctx context.Context, conn *Conn) {
 	r := &protocol.Request{Kind: protocol.KindProbe, ID: random32(), UUID: c.options.UUID, CheckIn: use}
 	a, err := conn.ask(ctx, r)
 	switch {
-	case unknownMessage(err):
-		c.decided = true
-		c.pass(StepProject, "the server accepts the license key")
-		c.note(StepQuota, Skipped, text{
-			"the server's version can't tell about licenses without giving a seat",
-			`see "muster item list" on the server, or take a seat for a moment with "muster device try --release"`,
-		})
 	case err != nil:
 		c.refused(err)
 	case a.Kind != protocol.KindVerdict:

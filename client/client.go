@@ -123,7 +123,7 @@ type Credit struct {
 }
 
 // Remaining is how many uses of an item's quota were left at the server's newest answer [VAL-1]. Changes in
-// State.Queue are not taken from it yet. It is zero for seats, and with a server of an earlier release.
+// State.Queue are not taken from it yet. It is zero for seats.
 type Remaining struct {
 	Item uint32 `json:"item"`
 	Uses uint64 `json:"uses"`

@@ -219,12 +219,6 @@ func failedHTTP(err error) bool {
 	return errors.As(err, new(*url.Error)) || errors.As(err, new(*responseError))
 }
 
-// unknownMessage says that the server could not read a message, as happens with one that is newer than the server.
-func unknownMessage(err error) bool {
-	response := (*responseError)(nil)
-	return errors.Is(err, errUnreadable) || errors.As(err, &response) && response.code == http.StatusBadRequest
-}
-
 // reason is an error without the operation and the addresses, which the step names already.
 func reason(err error) string {
 	var (

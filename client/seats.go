@@ -3,7 +3,6 @@ package client
 import (
 	"cmp"
 	"context"
-	"errors"
 	"net/http"
 	"time"
 
@@ -58,9 +57,6 @@ type Holder struct {
 	Until time.Time `json:"until"` // unless it is renewed
 }
 
-// ErrOlderServer means that the server's version does not list seats.
-var ErrOlderServer = errors.New("the license server is too old to list its seats: ask the operator to upgrade it")
-
 // Seats asks how many seats a project has, and how many are held and waited for [TOOL-2]. It takes no seat and leaves no
 // device on the server. A refusal is an *Error; a device license gives [ErrNoServer].
 func Seats(ctx context.Context, o SeatsOptions) (*SeatList, error) {
@@ -102,7 +98,7 @@ func seatsRound(ctx context.Context, o *SeatsOptions, key license.LicenseKey, ad
 		try, stop := patience.Try(ctx, limit)
 		list, err := seatsAt(try, o, key, address)
 		stop()
-		if err == nil || final(err) || errors.Is(err, ErrOlderServer) || ctx.Err() != nil {
+		if err == nil || final(err) || ctx.Err() != nil {
 			return list, err
 		}
 		failed = failed.with(address.String(), err)
@@ -186,8 +182,6 @@ func (s *seatAsker) page(ctx context.Context, item, from uint32) (*protocol.Seat
 	for {
 		a, err := s.conn.ask(ctx, &protocol.Request{Kind: protocol.KindSeats, ID: random32(), Item: item, From: from})
 		switch {
-		case unknownMessage(err):
-			return nil, ErrOlderServer
 		case err != nil:
 			return nil, err
 		case a.Kind == protocol.KindSeatList:

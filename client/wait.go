@@ -139,9 +139,9 @@ func (w *waiter) ask(ctx context.Context) (pause time.Duration, err error) {
 	if !w.due {
 		a, err := w.client.askPosition(ctx, w.place)
 		switch {
-		case err != nil && !unknownMessage(err):
+		case err != nil:
 			return 0, err
-		case err == nil && a.Kind == protocol.KindWaiting:
+		case a.Kind == protocol.KindWaiting:
 			at := queuedOf(a)
 			if w.note(at); at.position > 0 {
 				return at.askAgain, w.refusal

@@ -24,7 +24,6 @@ const (
 	datagramJournal = "device: recvmmsg echo with muster's journal"
 	byConnection    = "device: report on a new connection"
 	connectionEcho  = "device: bare echo on a new connection"
-	asReleased      = "device: report as the Go SDK up to 0.3.0"
 	byPost          = "device: report by HTTP on a new connection"
 	firstContact    = "device: first contact and check-in"
 	contactEcho     = "device: bare echo at the rate of first contacts"
@@ -71,7 +70,6 @@ func (l *Lab) ways(ctx context.Context, r *Report, more ...step) error {
 		l.journalWay(server, datagramRate),
 		l.way(byConnection, server, bench.Connection, connectionRate),
 		l.connectionEcho(connectionEcho, server, connectionRate),
-		l.way(asReleased, server, bench.Released, connectionRate),
 		l.way(byPost, server, bench.HTTP, connectionRate),
 		{firstContact, func(ctx context.Context) (Figures, error) { return l.firstContacts(ctx, server) }},
 		l.connectionEcho(contactEcho, server, contactRate),
@@ -84,7 +82,7 @@ func (l *Lab) ways(ctx context.Context, r *Report, more ...step) error {
 	r.compare(byConnection, connectionEcho)
 	r.compare(byConnection, redisConnection)
 	r.compareFirstContact()
-	r.noteCapacity(byDatagram, byConnection, asReleased, byPost, redisConnection)
+	r.noteCapacity(byDatagram, byConnection, byPost, redisConnection)
 	return server.Stop(20 * time.Second)
 }
 

@@ -14,7 +14,7 @@ import (
 	"muster/internal/sdkspec/sentences"
 )
 
-// lastEntry says what the user of a program with a portal has entered last [HOST-4]. Version 1.0.0 ignores its files.
+// lastEntry says what the user of a program with a portal has entered last [HOST-4].
 type lastEntry struct {
 	Portal     portal `json:"portal"`     // an activation code is in the purchase file of this portal
 	LicenseKey string `json:"licenseKey"` // the text with a license key or a device license; "" after a code

@@ -150,8 +150,8 @@ func openToCompare(path, aside string, d files.Disk) (f *folder, damage, err err
 
 func (f *folder) file(name string) string { return filepath.Join(f.path, name) }
 
-// errOvertaken means that another process has sent from a shared folder meanwhile, as earlier versions do that
-// know no lock for it. Everything is on disk: begin again with that.
+// errOvertaken means that a shared folder on disk differs from this process's copy of it, as after a failed write.
+// Everything is on disk: begin again with that.
 var errOvertaken = errors.New("another process has sent this usage")
 
 // release lets other processes change a shared folder, while this one waits for the server. The caller holds mu.

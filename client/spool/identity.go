@@ -136,7 +136,7 @@ func (o *Options) inherit() error {
 		return nil
 	}
 	o.UUID = from.UUID
-	heir := inheritance{o.UUID, from.deviceKey(o.UUID), filepath.Base(from.dir().origin().path)}
+	heir := inheritance{o.UUID, filepath.Base(from.dir().origin().path)}
 	return o.dir().replace(o.dir().file(inheritedName), inheritedName, heir)
 }
 

@@ -15,7 +15,7 @@ import (
 // would take the lock again before any other tries. So a process that waits makes a file with a random mark, and tries
 // often. Others pause while that file is there, and whoever gets the lock removes it. A new mark therefore shows that
 // the lock has changed hands: a wait fails only after gateMax under one mark. The file only orders the processes, so
-// those of earlier versions and a full disk can do without it.
+// a full disk can do without it.
 
 // ErrHeld means that another process keeps a lock of the directory, as one does that was stopped while it wrote.
 var ErrHeld = errors.New("another process holds the directory: continue or end it if it is stopped, and call again")

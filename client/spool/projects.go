@@ -21,9 +21,8 @@ const (
 
 // inheritance is the file of a directory that has inherited its device.
 type inheritance struct {
-	UUID      license.UUID `json:"uuid"`
-	DeviceKey uint64       `json:"deviceKey"` // only 1.2 reads it
-	From      string       `json:"from"`      // the name of the directory that drew the client UUID
+	UUID license.UUID `json:"uuid"`
+	From string       `json:"from"` // the name of the directory that drew the client UUID
 }
 
 // origin is the directory that drew the client UUID, while it exists.

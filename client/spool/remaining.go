@@ -3,9 +3,8 @@ package spool
 import "muster/client"
 
 // Remaining is how many scans or pages are left of the quota [VAL-1]: the server's newest figure, less the usage on
-// disk that it has not taken yet. Under a device license, these are its uses. It is false for seats, with a
-// server of an earlier release, and in a new period until the next contact.
-// It reads the directory, and does not contact the server.
+// disk that it has not taken yet. Under a device license, these are its uses. It is false for seats, and in a
+// new period until the next contact. It reads the directory, and does not contact the server.
 func (s *Spool) Remaining() (uses uint64, known bool) {
 	g := s.Grant()
 	if s.alone != nil || g == nil || !g.ChargeWay.Metered() {

@@ -121,33 +121,6 @@ func TestWaitIsEnded(t *testing.T) {
 	}
 }
 
-// TestOlderServer ignores the new fields of a check-in: it has no queue, lends nothing and tells no remaining uses.
-func TestOlderServer(t *testing.T) {
-	older := func(r *protocol.Request, ask func() *protocol.Answer) error {
-		if in := r.CheckIn; in != nil {
-			in.Wait, in.BorrowUntil, in.Terms = 0, 0, in.Terms&protocol.TermCredit
-		}
-		r.Terms = 0
-		ask()
-		return nil
-	}
-	s := sell(t, "concurrent-device", "1", "OveruseBudget", "0")
-	sp := s.open(t, t.TempDir(), s.through(t, older))
-	if _, err := sp.Borrow(t.Context(), time.Now().Add(time.Hour)); client.CodeOf(err) != protocol.BorrowNotLicensed {
-		t.Errorf("borrowing: %v", err)
-	}
-	_, err := s.open(t, t.TempDir(), s.through(t, older)).WaitForSeat(t.Context(), client.Wait{For: time.Hour})
-	if client.CodeOf(err) != protocol.LimitExceeded {
-		t.Errorf("waiting: %v", err)
-	}
-	s = sell(t, "scan", "10")
-	sp = s.open(t, t.TempDir(), s.through(t, older))
-	must(sp.CheckIn(t.Context()))
-	if uses, known := sp.Remaining(); known {
-		t.Errorf("%d uses remain", uses)
-	}
-}
-
 // TestBorrowedOffline: the grant is renewed only at its end, and a server that is away is no problem. [BORROW-1]
 func TestBorrowedOffline(t *testing.T) {
 	s, dir := oneSeat(t), t.TempDir()

@@ -464,8 +464,8 @@ typedef struct muster_value {
 MUSTER_API int32_t muster_get_value(muster_client client, uint32_t index, muster_value *value, muster_error *error);
 
 /* muster_get_remaining stores how many scans or pages are left of the quota: the server's newest figure, less the
- * usage on disk that it has not taken yet. Under a device license, these are its uses. It is -1 for seats, and with
- * a server of an earlier release. It does not contact the server. */
+ * usage on disk that it has not taken yet. Under a device license, these are its uses. It is -1 for seats.
+ * It does not contact the server. */
 MUSTER_API int32_t muster_get_remaining(muster_client client, int64_t *remaining, muster_error *error);
 
 /* The state of a client. */

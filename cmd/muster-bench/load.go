@@ -82,9 +82,7 @@ their uses count. It says beforehand what it will spend. It refuses a load that 
 // agreeToCost says what a load spends on a running server, and refuses one that leaves nothing for real devices.
 func agreeToCost(cmd *cobra.Command, run *lab.Run) error {
 	cost, err := run.Cost(cmd.Context())
-	if errors.Is(err, client.ErrOlderServer) {
-		cost.Lines = []string{"This server is too old to say what is free. The load takes real seats, and its uses count."}
-	} else if err != nil {
+	if err != nil {
 		return err
 	}
 	if len(cost.Lines) == 0 {
@@ -107,12 +105,12 @@ func (l *loadFlags) flags(f *pflag.FlagSet) {
 	f.DurationVar(&l.find.P99, "find-p99", 0, "find the highest rate whose p99 latency stays below this")
 	f.Float64Var(&l.find.From, "find-from", 1000, "first rate to try with --find-p99")
 	f.StringVar((*string)(&g.Way), "way", string(g.Way),
-		"how devices reach the server: datagram, connection, http, released or shared (default: datagram, "+
+		"how devices reach the server: datagram, connection, http or shared (default: datagram, "+
 			"but shared with --connections, --udp, --per-record, --depth, --file or --key)")
 	f.BoolVar(&g.OneAddress, "one-address", g.OneAddress, "put all devices behind one address")
 	f.BoolVar(&l.run.FirstContact, "first-contact", false, "let each device make its own handshake at the start")
 	f.StringVar((*string)(&g.Floating), "floating", string(g.Floating),
-		"renew floating seats in each slot: by datagram, or by connection as the SDKs of 1.0.0 do")
+		"renew floating seats in each slot: by datagram or by connection")
 	f.DurationVar(&g.Stall, "stall", g.Stall, "stop the server for this time, and measure its recovery (Linux)")
 	f.StringVar(&l.file, "file", "", "workload file (YAML, see docs/internals/BENCH.md); flags override it")
 	f.IntVar(&g.FallbacksMax, "fallbacks-max", g.FallbacksMax,

@@ -94,7 +94,6 @@ func TestWays(t *testing.T) { // [FLEET-1] [FLEET-2]
 		"datagram":   nil,
 		"connection": {"--way", "connection", "--one-address", "--first-contact"},
 		"http":       {"--way", "http"},
-		"released":   {"--way", "released"},
 	} {
 		t.Run(way, func(t *testing.T) {
 			code, out, errs := call(t, append([]string{

@@ -95,8 +95,6 @@ func (r *request) findProduct(ctx context.Context) error {
 		r.use.Product = products[0]
 	case len(known) > 0:
 		r.use.Product = string(known)
-	case errors.Is(err, client.ErrOlderServer):
-		return remote.Usage("the license server is too old to list its products: name the product with --product")
 	case err != nil:
 		return markUnanswered(err)
 	default:

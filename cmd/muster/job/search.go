@@ -91,7 +91,7 @@ func (f *search) takeBest(ctx context.Context) (*seat, error) {
 		return s, nil
 	}
 	s, err := f.takeAny(ctx, f.devicesFor(ways))
-	if wrong := wrongDevice(0); errors.As(err, &wrong) { // as with a server that is too old to list its items
+	if wrong := wrongDevice(0); errors.As(err, &wrong) { // the items could not be listed, or have changed since
 		return f.takeAny(ctx, []device{f.own(license.ChargeWay(wrong))})
 	}
 	return s, err

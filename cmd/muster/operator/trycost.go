@@ -37,8 +37,6 @@ func (t *trial) costs(ctx context.Context) (costs []string, lasting bool, err er
 	switch {
 	case errors.Is(err, sdk.ErrNoAnswer):
 		return nil, false, err
-	case errors.Is(err, sdk.ErrOlderServer):
-		return []string{"may take a seat for up to a year; the server is too old to say"}, true, nil
 	case err != nil: // the check-in explains a refusal better
 		return nil, false, nil
 	}

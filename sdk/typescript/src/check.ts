@@ -136,10 +136,6 @@ class AddressCheck {
     }
     if (code === "license-key") return failed({ name: "handshake", what, remedy });
     if (!this.#response) return failed(this.way.fault(this.#failure, this.address));
-    if (this.#greeted && this.#response.status === 400) {
-      const what = "the server's version can't tell about licenses without giving a seat";
-      return { name: "quota", outcome: "skipped", what };
-    }
     if (this.#response.ok && this.#response.headers.get("Content-Type") === "application/octet-stream") {
       const name = this.#greeted ? "project" : "handshake";
       return failed({ name, what: (error.cause as Error).message, remedy: "try again later" });

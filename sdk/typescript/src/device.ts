@@ -508,7 +508,7 @@ export class Device extends Holder {
 
   /**
    * Asks for a grant that lasts until a unix second [BORROW-1]. Another tab may send the stored check-in first, as an
-   * ordinary one. So only several ordinary grants show that the server knows no borrowing.
+   * ordinary one. So it is tried several times.
    */
   async borrow(borrowUntil: number): Promise<Grant> {
     await this.settle(); // a check-in that waits may have been decided already

@@ -30,9 +30,6 @@ class Silent extends Later {}
 /** The server at an address can't read what was sent: it has another key than the license key says. */
 class Unreadable extends Later {}
 
-/** The server at an address can't read a request, as happens with one that is newer than the server. */
-export class Rejected extends Later {}
-
 /** The server at an address starts, stops, or is a standby. */
 export class NotServing extends Later {
   constructor() {
@@ -148,7 +145,7 @@ export class Link {
         } catch (error) {
           [this.#connected, this.#answering] = [undefined, undefined];
           if (!(error instanceof Later)) throw error;
-          if (!problem.milliseconds && !(problem instanceof Rejected)) problem = error;
+          if (!problem.milliseconds) problem = error;
           failures.set(this.#addresses[at] as Address, error);
           again = true;
         }
@@ -348,8 +345,7 @@ export class Link {
       const [first] = records.split(bytes);
       if (first) return first;
     } catch (cause) {
-      const Failure = answer.status === 400 ? Rejected : Later;
-      throw new Failure("this is no license server, or a proxy is in the way", 0, { cause });
+      throw new Later("this is no license server, or a proxy is in the way", 0, { cause });
     }
     throw new Later("the answer is empty");
   }

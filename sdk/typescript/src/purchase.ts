@@ -25,7 +25,7 @@ export interface Shelf {
 /** The start of a license key or a device license, also of a damaged one. */
 const KEY = /muster(device)?\d[a-z2-7]{12}/i;
 
-/** What the user has entered last. Version 1.0.0 ignores it. */
+/** What the user has entered last. */
 interface LastEntry {
   /** An activation code is in the purchase of this portal. */
   portal?: string;

@@ -5,8 +5,7 @@
  * share it when it has lost its name. The calls are synchronous, because an ending program needs them too.
  */
 
-import { closeSync, type FSWatcher, fstatSync, openSync, readSync, rmSync, statSync, watch, writeSync } from "node:fs";
-import { dirname } from "node:path";
+import { closeSync, fstatSync, openSync, readSync, rmSync, statSync, writeSync } from "node:fs";
 import { checkLinks, handOver } from "./statehome.js";
 
 const WRITE = ".";
@@ -18,10 +17,6 @@ export class Tally {
   #file: number | undefined;
   /** The size of the file if no other process has written since `follow`. */
   #expected = 0;
-  /** Older releases add no bytes. Their drafts show that they write, and have the number of their lock. */
-  #watcher: FSWatcher | undefined;
-  #lock = 0;
-  #draft = 0;
 
   constructor(readonly path: string) {}
 
@@ -29,11 +24,11 @@ export class Tally {
   claim(): boolean {
     if (this.#file === undefined) return false;
     this.#add(this.#isCurrent() ? WRITE : LEFT);
-    return fstatSync(this.#file).size === this.#expected && this.#draft <= this.#lock;
+    return fstatSync(this.#file).size === this.#expected;
   }
 
   /** Notes that this process has the newest state, under a lock. Returns whether the folder has another file by now. */
-  follow(lock: number): boolean {
+  follow(): boolean {
     const replaced = this.#file !== undefined && !this.#isCurrent();
     try {
       if (replaced) this.#add(LEFT);
@@ -42,7 +37,6 @@ export class Tally {
       if ((error as NodeJS.ErrnoException).code === "ENOENT") throw error; // the folder is gone again
       this.close(); // a full disk is no reason to stop reading; `claim` is false then
     }
-    [this.#lock, this.#draft] = [lock, 0];
     return replaced;
   }
 
@@ -65,8 +59,7 @@ export class Tally {
 
   close(): void {
     if (this.#file !== undefined) closeSync(this.#file);
-    this.#watcher?.close();
-    [this.#file, this.#watcher] = [undefined, undefined];
+    this.#file = undefined;
   }
 
   #open(anew: boolean): void {
@@ -75,22 +68,9 @@ export class Tally {
       const file = openSync(this.path, "a+", 0o600);
       if (fstatSync(file).size === 0) handOver(this.path);
       this.close();
-      [this.#file, this.#watcher] = [file, this.#watchDrafts()];
+      this.#file = file;
     }
     this.#expected = fstatSync(this.#file).size;
-  }
-
-  #watchDrafts(): FSWatcher | undefined {
-    const note = (_: string, name: string | null) => {
-      this.#draft = Math.max(this.#draft, Number(/^state\.([1-9]\d*)\.new$/.exec(name ?? "")?.[1] ?? 0));
-    };
-    try {
-      // Windows can't move the parents of a watched folder, and reports its deletion without end.
-      if (process.platform === "win32") return undefined;
-      return watch(dirname(this.path), { persistent: false }, note).on("error", () => undefined);
-    } catch {
-      return undefined; // the system has a limit for watchers
-    }
   }
 
   #add(byte: string): void {

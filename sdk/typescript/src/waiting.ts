@@ -4,7 +4,6 @@ import { type CallOptions, throwIfAborted } from "./abort.js";
 import { LARGER_QUOTA, MusterError } from "./errors.js";
 import { callSafely } from "./events.js";
 import type { Grant } from "./grant.js";
-import { Rejected } from "./link.js";
 import { CAUSE_CAP, CAUSE_RESERVE, type Spot, type Wish } from "./messages.js";
 import { isAway, LIMIT_EXCEEDED } from "./reason.js";
 import { NO_SEAT_CAME_FREE } from "./sentences.js";
@@ -99,7 +98,6 @@ export class Waiter {
     throwIfAborted(this.options.signal);
     if (!(error instanceof MusterError) || !isAway(error)) throw error;
     this.#away = error;
-    this.#checksIn ||= error.cause instanceof Rejected;
     this.#pause = QUEUE_RETRY_MS * (1 + Math.random() / 2);
     return undefined;
   }

@@ -1,11 +1,9 @@
 // A folder that is deleted under running programs, against a real server.
 
-import { existsSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdtempSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test, vi } from "vitest";
-import { openFolder } from "../src/folder.js";
 import { type Client, type MusterError, open, type Options } from "../src/node.js";
-import { count, unsent } from "../src/state.js";
 import { Server } from "./server.js";
 
 let server: Server;
@@ -113,13 +111,4 @@ test("a program stays its device where a new one has taken the folder, and the n
   await former.close(0);
   expect([former.uuid, (await program()).uuid]).toEqual([uuid, next.uuid]);
   await expect.poll(counted).toBe(7);
-});
-
-test.runIf(process.platform === "linux")("the write of an older release makes a copy outdated", async () => {
-  const store = await openFolder(dir);
-  await store.update((state) => count(state, 1, 1, 0, 5));
-  writeFileSync(join(dir, "state.99.new"), "");
-  rmSync(dir, { recursive: true });
-  expect(unsent(await store.load())).toBe(0);
-  await store.close();
 });

@@ -82,20 +82,6 @@ test("start waits for a seat, until it is aborted, the time is over or it has on
   await expect(started(key, "Cad", { waitForSeat: -1 })).rejects.toThrow(RangeError);
 });
 
-test("a waiter checks in where the server can't read its question", async () => {
-  const key = await oneSeat("rejected");
-  const holder = await started(key, "Cad");
-  let queued = false;
-  const isQuestion = ({ length }: Uint8Array) => length > 80 && length < 120; // between a ping and a check-in
-  const older: typeof fetch = async (url, request) =>
-    (queued && isQuestion(request!.body as Uint8Array) ? new Response("", { status: 400 }) : fetch(url, request));
-  const onPosition = () => {
-    queued = true;
-    holder.release();
-  };
-  expect((await started(key, "Cad", { waitForSeat: 20_000, onPosition, fetch: older })).valid).toBe(true);
-});
-
 test("a seat is borrowed until the end of a day, and a server that is away is no problem then", async () => {
   const [key, dir, last] = [await oneSeat("borrowed"), newDir(), day(3)];
   const client = await started(key, "Cad", { dir });

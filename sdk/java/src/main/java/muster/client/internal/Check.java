@@ -75,22 +75,15 @@ public final class Check {
     Request probe = new Request(Request.PROBE);
     probe.uuid = setup.clientUuid(setup.uuid == null ? Bytes.random(16) : setup.uuid);
     probe.use = setup.use;
-    try {
-      Answer verdict = route.ask(ticket, probe, Bytes.random32());
-      if (verdict == null) {
-        fail(Step.PROJECT, "the server does not take the ticket that it gave", "try again");
-      } else {
-        judge(setup, verdict);
-        probe.process = Bytes.hex(Bytes.random(16)); // no project lists it
-        Answer unlisted = setup.use.validation.isEmpty() ? route.ask(ticket, probe, Bytes.random32()) : null;
-        restricted = unlisted != null && unlisted.code != 0;
-      }
-    } catch (Setback setback) {
-      decided = setback.unreadable(); // a server of an earlier release knows no probes
-      if (!decided) {
-        throw setback;
-      }
+    Answer verdict = route.ask(ticket, probe, Bytes.random32());
+    if (verdict == null) {
+      fail(Step.PROJECT, "the server does not take the ticket that it gave", "try again");
+      return;
     }
+    judge(setup, verdict);
+    probe.process = Bytes.hex(Bytes.random(16)); // no project lists it
+    Answer unlisted = setup.use.validation.isEmpty() ? route.ask(ticket, probe, Bytes.random32()) : null;
+    restricted = unlisted != null && unlisted.code != 0;
   }
 
   private void judge(Setup setup, Answer verdict) {

@@ -98,7 +98,7 @@ final class Sender {
 
   /**
    * Asks for a grant that lasts until a unix second [BORROW-1]. Another process may send the stored check-in first, as
-   * an ordinary one. So only several ordinary grants show that the server knows no borrowing.
+   * an ordinary one. So it is tried several times.
    */
   void borrow(Call call, long until) {
     drain(call, state -> { }); // a check-in that waits may have been decided already
@@ -145,17 +145,12 @@ final class Sender {
     }
   }
 
-  /** Asks where a place in the server's queue stands now. A server that does not tell gets a check-in next. */
+  /** Asks where a place in the server's queue stands now. */
   void askPosition(Call call, Wish wish) {
     Request request = new Request(Request.WAIT);
     request.uuid = device.uuid;
     request.place = wish.place;
-    Answer answer = link.exchange(call, request);
-    if (answer == null) {
-      wish.position = 0;
-    } else {
-      wish.note(answer);
-    }
+    wish.note(link.exchange(call, request));
   }
 
   private boolean grantLasts(long millis) {

@@ -179,9 +179,7 @@ public final class HttpPost {
 
   private Setback unexpected(int status) {
     String what = "the answer is not from a license server: status " + status;
-    Setback setback = new Setback(Step.HTTP, what, remedy(status), null);
-    setback.unreadable = status == 400;
-    return setback;
+    return new Setback(Step.HTTP, what, remedy(status), null);
   }
 
   private int readStatus(InputStream in) throws IOException {

@@ -73,10 +73,7 @@ public final class Link {
     }
   }
 
-  /**
-   * Sends a request, perhaps several times, until a server decides it or the call has no time left. Null: it is a
-   * question about the queue, and the server does not know those.
-   */
+  /** Sends a request, perhaps several times, until a server decides it or the call has no time left. */
   public Answer exchange(Call call, Request request) {
     return Threads.onPlatformThread(() -> askUntilDecided(call, request));
   }
@@ -95,9 +92,6 @@ public final class Link {
         return answer;
       }
       call.checkCanceled();
-      if (request.type == Request.WAIT && setbacks.stream().anyMatch(Setback::unreadable)) {
-        return null;
-      }
       Setback worst = mostTelling(setbacks);
       boolean electing = worst.notServing() && addresses.size() > 1; // a cluster needs only a moment for that
       pause = Math.min(PAUSE_MAX_MILLIS, Math.max(2 * pause, electing ? 50 : 1000));

@@ -105,9 +105,7 @@ public final class Route implements Closeable {
       if (unlessBusy(reply).rejection() == Frame.NO_TICKET) {
         return null;
       }
-      Setback setback = unanswered(new Malformed("the server can't read the request"));
-      setback.unreadable = true;
-      throw setback;
+      throw unanswered(new Malformed("the server can't read the request"));
     } catch (IOException | Malformed e) {
       throw unanswered(e);
     }

@@ -19,8 +19,6 @@ public final class Setback extends Exception {
   long retryAfter;
   /** The host and port of the node of a cluster that serves, if the server named it. */
   String servedAt = "";
-  /** The server could not read a request, as happens with one that is newer than the server. */
-  boolean unreadable;
 
   Setback(Step step, String what, String remedy, Throwable cause) {
     super(what, cause);
@@ -30,9 +28,5 @@ public final class Setback extends Exception {
 
   public boolean notServing() {
     return code == Code.NOT_SERVING;
-  }
-
-  public boolean unreadable() {
-    return unreadable;
   }
 }
