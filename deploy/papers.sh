@@ -5,7 +5,7 @@ out=$(realpath "$1") muster=./muster
 [ "${2%/*}" != windows ] || muster='.\muster.exe'
 cd "$(dirname "$0")/.."
 deploy/manual.sh "$out"
-cp LICENSE.txt "$out/LICENSE" # the name in archives up to 0.3.0, which packagers' scripts use
+cp LICENSE.txt "$out/LICENSE" # the name that packagers' scripts use
 git ls-files -z deploy | xargs -0 cp --parents -t "$out" # not a .env or license file that lies there
 rm -r "$out"/deploy/{packages,windows,Dockerfile,*.sh}
 deploy/notices.sh >"$out/third-party.txt"

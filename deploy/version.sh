@@ -51,7 +51,7 @@ check_release() {
     fail "that is commit ${commit:0:8}; give later sources a later version with \"make version RELEASE=…-dev\""
 }
 
-[[ $version =~ ^[0-9]+\.[0-9]+\.[0-9]+(-dev)?$ ]] || fail "expected a version such as 1.2.0 or 1.2.0-dev"
+[[ $version =~ ^[0-9]+\.[0-9]+\.[0-9]+(-dev)?$ ]] || fail "expected a version such as 1.4.0 or 1.4.0-dev"
 if [ "$action" = set ]; then
   [[ $version != *-dev ]] || check_development
   for copy in "${!copies[@]}"; do
