@@ -39,7 +39,7 @@ func TestTopics(t *testing.T) {
 	m := open(t)
 	for topic, want := range map[string][]string{
 		"113": {"cause: the item was revoked", "remedy: "}, "107": {"106, 107, 108, 109"}, "MusterDiskLow": {"free space"},
-		"backup": {"muster backup"}, "operating": {"SETTINGS", "devices-max"}, "exhausted-quota": {"THE QUOTA IS USED UP"},
+		"backup": {"muster backup"}, "settings": {"SETTINGS", "devices-max"}, "quota exhausted": {"THE QUOTA IS USED UP"},
 		"mirrored": {"No topic is called \"mirrored\"", "Reliability"}, "grants": {"(Seats"},
 	} {
 		var out strings.Builder
@@ -114,10 +114,10 @@ func TestTopicsByName(t *testing.T) {
 func TestPortalHasNoDeadEnds(t *testing.T) {
 	m := open(t)
 	for name, want := range map[string]string{
-		"sdk/c":                 "(sdk/c/examples/reader.c)",
-		"install/upgrade":       `<a href="help/changelog">`,
-		"changelog":             `<a href="help/install/upgrade">`,
-		"tutorials/individuals": `<img src="help/img/buyer-phone.png"`,
+		"develop/c":         "(sdk/c/examples/reader.c)",
+		"install/upgrade":   `<a href="help/changelog">`,
+		"changelog":         `<a href="help/install/upgrade">`,
+		"start/individuals": `<img src="help/img/buyer-phone.png"`,
 	} {
 		if !strings.Contains(rendered(t, m, name), want) {
 			t.Errorf("%s lacks %s", name, want)
@@ -128,14 +128,13 @@ func TestPortalHasNoDeadEnds(t *testing.T) {
 func TestTerminalHasNoDeadEnds(t *testing.T) {
 	m := open(t)
 	for topic, want := range map[string]string{
-		"sdk/c":                    "(sdk/c/examples/reader.c)",
-		"changelog":                "BEFORE YOU UPGRADE",
-		"entitlement":              "(The activation server)",
-		"quota":                    "(Glossary)",
-		"lmstat":                   "muster seats",
-		"protocol":                 "docs/internals/PROTOCOL.md",
-		"new-machine":              "grants: muster help operate/seats#grants\n",
-		"guides/cluster#set-it-up": "\n       # systemctl start muster\n\n4. Repeat",
+		"develop/c":                           "(sdk/c/examples/reader.c)",
+		"changelog":                           "BEFORE YOU UPGRADE",
+		"entitlement":                         "(Glossary)",
+		"quota":                               "(Glossary)",
+		"lmstat":                              "muster seats",
+		"new-machine":                         "grants: muster help operate/seats#grants\n",
+		"operate/high-availability#set-it-up": "\n       # systemctl start muster\n\n4. Repeat",
 	} {
 		var out strings.Builder
 		m.Topic(&out, topic)

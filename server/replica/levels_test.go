@@ -28,7 +28,7 @@ const (
 	node13   = `{"version":"1.3.0","release":8}`
 )
 
-// releasedNode stands in for a released node. Like that, it names no level when it connects.
+// releasedNode imitates a node up to 1.3, which names no level when it connects.
 type releasedNode struct {
 	*cluster.Connections
 	asked, messages atomic.Int32

@@ -58,7 +58,7 @@ func (h help) command(c *cobra.Command, name string) error {
 	if c == h.root {
 		fmt.Fprint(out, "\nTopics for \"muster help TOPIC\"; errors, settings and alerts are topics too:\n\n")
 		h.manual.Topics(out)
-	} else if page := cmp.Or(h.manual.PageCalled(name), h.manual.Page("guides/"+name)); page != nil {
+	} else if page := h.manual.PageCalled(name); page != nil {
 		fmt.Fprintf(out, "\nThe manual has the page %q: muster help %s\n", page.Title, page.Path)
 	}
 	return nil
