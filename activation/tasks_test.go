@@ -251,7 +251,7 @@ func TestTasksWithTables(t *testing.T) {
 	p.task("import 50 customers from a German spreadsheet", 5, func() {
 		table := "\r\nKundenliste;;\r\n\r\nFirma;E-Mail;Ort\r\n"
 		for i := range 50 {
-			table += fmt.Sprintf("M\xfcller %d GmbH;it@m%d.example;K\xf6ln\r\n", i, i)
+			table += fmt.Sprintf("Müller %d GmbH;it@m%d.example;Köln\r\n", i, i)
 		}
 		preview(table)
 		p.Sees("it@m49.example")

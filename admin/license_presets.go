@@ -17,6 +17,7 @@ import (
 	"muster/engine"
 	"muster/engine/catalog"
 	"muster/internal/input"
+	"muster/internal/textfile"
 	"muster/license"
 )
 
@@ -67,8 +68,9 @@ func (p *presets) applyText(ctx context.Context, text []byte, online bool) error
 		return nil
 	}
 	if _, err := license.ParseUnverified(text); err != nil {
-		if _, err := vendorapi.ParseLink(string(text), ""); err == nil {
-			return p.applyLink(ctx, string(text), online)
+		link, _ := textfile.Decode(text) // if no link is found, readLicense reports the encoding
+		if _, err := vendorapi.ParseLink(link, ""); err == nil {
+			return p.applyLink(ctx, link, online)
 		}
 	}
 	file, err := p.readLicense(ctx, text, "")

@@ -1,64 +1,35 @@
 package license
 
 import (
-	"bytes"
-	"encoding/binary"
+	"cmp"
 	"html"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"unicode"
-	"unicode/utf16"
 	"unicode/utf8"
+
+	"muster/internal/textfile"
 )
 
-// decode makes lines of UTF-8 of the bytes of a file: UTF-16 is what Notepad calls Unicode, and what Windows PowerShell
-// writes. Other bytes stay as they are, and the reader of their line refuses them. mark is the line that such a file has.
+// decode returns the lines of a file. The email around a license may be in another encoding, so legible checks each
+// line of the license itself. mark is the line that such a file has.
 func decode(data []byte, mark string, sizeMax int) (string, *Error) {
 	if len(data) > sizeMax {
 		return "", fault(TooLarge, "", "the file has %d bytes; the limit is %d, so this is probably another file", len(data), sizeMax)
 	}
-	if order := byteOrderOf(data); order != nil {
-		data = fromUTF16(data, order)
-	}
-	text := strings.TrimPrefix(string(data), byteOrder)
-	if strings.Contains(text, droppedLine) {
-		return "", foreign(text, mark, noText())
+	text, err := textfile.Decode(data)
+	if err != nil {
+		bad := fault(Syntax, "", "%v, or get it again as an attachment", err)
+		if textfile.IsUTF16(data) {
+			return "", bad
+		}
+		if strings.Contains(text, droppedLine) {
+			return "", cmp.Or(otherFile(text, mark), bad)
+		}
 	}
 	return unixLines(text), nil
-}
-
-// byteOrderOf tells UTF-16 by its mark, or by the zero bytes of its first two letters; nil is another encoding.
-func byteOrderOf(data []byte) binary.ByteOrder {
-	switch {
-	case bytes.HasPrefix(data, []byte("\xff\xfe")):
-		return binary.LittleEndian
-	case bytes.HasPrefix(data, []byte("\xfe\xff")):
-		return binary.BigEndian
-	case len(data) < 4:
-		return nil
-	case data[0] != 0 && data[1] == 0 && data[2] != 0 && data[3] == 0:
-		return binary.LittleEndian
-	case data[0] == 0 && data[1] != 0 && data[2] == 0 && data[3] != 0:
-		return binary.BigEndian
-	}
-	return nil
-}
-
-func fromUTF16(data []byte, order binary.ByteOrder) []byte {
-	text := make([]byte, 0, len(data))
-	for len(data) >= 2 {
-		r := rune(order.Uint16(data))
-		data = data[2:]
-		if utf16.IsSurrogate(r) && len(data) >= 2 {
-			if pair := utf16.DecodeRune(r, rune(order.Uint16(data))); pair != utf8.RuneError {
-				r, data = pair, data[2:]
-			}
-		}
-		text = utf8.AppendRune(text, r)
-	}
-	return text
 }
 
 // legible is a line of a file without what mail put before it and behind it.
@@ -262,6 +233,20 @@ func foreign(text, mark string, missing *Error) *Error {
 	if strings.TrimSpace(text) == "" {
 		return fault(missing.Kind, "", "the file is empty; get it again as an attachment")
 	}
+	if other := otherFile(text, mark); other != nil {
+		return other
+	}
+	if missing.Kind == NotSigned && beginWords.MatchString(text) { // but not in a line of their own
+		return fault(missing.Kind, "", "the line %q is damaged; get the file again as an attachment", beginLine)
+	}
+	if start := text[:min(len(text), textHeadMax)]; strings.ContainsFunc(start, notText) {
+		return fault(Syntax, "", "this is no text: the file is damaged, or it is another file; get it again as an attachment")
+	}
+	return missing
+}
+
+// otherFile names the kind of a file that is often given by mistake, or returns nil.
+func otherFile(text, mark string) *Error {
 	for _, f := range ownFiles {
 		if !strings.HasPrefix(strings.TrimSpace(text), f.begins) {
 			continue
@@ -283,17 +268,7 @@ func foreign(text, mark string, missing *Error) *Error {
 	if strings.Contains(strings.ToLower(text[:min(len(text), textHeadMax)]), "content-transfer-encoding: base64") {
 		return fault(Syntax, "", "this is a saved email, and the file in it is encoded; open the email and save the attachment")
 	}
-	if missing.Kind == NotSigned && beginWords.MatchString(text) { // but not in a line of their own
-		return fault(missing.Kind, "", "the line %q is damaged; get the file again as an attachment", beginLine)
-	}
-	if start := text[:min(len(text), textHeadMax)]; strings.ContainsFunc(start, notText) {
-		return noText()
-	}
-	return missing
-}
-
-func noText() *Error {
-	return fault(Syntax, "", "this is no text: the file is damaged, or it is another file; get it again as an attachment")
+	return nil
 }
 
 // notText reports whether no text holds a character; one that is not in UTF-8 is the replacement character.

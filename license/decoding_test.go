@@ -3,7 +3,28 @@ package license
 import (
 	"strings"
 	"testing"
+
+	"muster/internal/testing/saved"
 )
+
+// [FILE-1]
+func TestFilesAsPeopleSaveThem(t *testing.T) {
+	saved.Check(t, string(mustSign(t, mailedFile(t))), func(data []byte) (any, error) {
+		f, err := Parse(data, ringOf(t, acmeKey()))
+		if err != nil {
+			return nil, err
+		}
+		return f.MarshalText()
+	})
+	key := keyFromSeed("Müller", make([]byte, 32))
+	public, _ := key.Public().MarshalText()
+	saved.Check(t, string(public), func(data []byte) (any, error) { return ParsePublicKey(data) })
+	private, _ := key.Marshal(nil, nil)
+	saved.Check(t, string(private), func(data []byte) (any, error) { return ParsePrivateKey(data, nil) })
+
+	signed := string(mustSign(t, exampleFile(t)))
+	wantRestored(t, "in an email in Windows-1252", "Gr\xfc\xdfe\r\n\r\n"+signed, signed)
+}
 
 // [FILE-1]
 func TestUTF16KeepsCharactersOfTwoUnits(t *testing.T) {

@@ -61,7 +61,6 @@ var encodings = []struct {
 	{"UTF-8 with a mark", func(s string) []byte { return []byte(byteOrder + s) }},
 	{"UTF-16", func(s string) []byte { return utf16Of(byteOrder+s, binary.LittleEndian) }},
 	{"UTF-16, big end first", func(s string) []byte { return utf16Of(byteOrder+s, binary.BigEndian) }},
-	{"UTF-16 without a mark", func(s string) []byte { return utf16Of(s, binary.LittleEndian) }},
 }
 
 // damages are what can't be undone, and words by which a person learns which it is.

@@ -263,7 +263,8 @@ func FuzzMail(f *testing.F) {
 				t.Fatalf("%s: %v is not an *Error", name, err)
 			}
 			named := d.told != "" && strings.Contains(err.Error(), d.told)
-			lost := d.name == "one letter in another encoding" && strings.HasPrefix(e.name, "UTF-16")
+			lost := strings.HasPrefix(e.name, "UTF-16") && strings.Contains(err.Error(), "damaged UTF-16") ||
+				d.name == "one letter in another encoding" && strings.HasPrefix(e.name, "UTF-16")
 			// Lost line ends are guessed, and only a right signature confirms the guess.
 			guessed := strings.Contains(name, "in one line") || strings.Contains(name, "breaks lost")
 			unconfirmed := d.told != "" && len(chain) > 1 && guessed

@@ -14,6 +14,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"golang.org/x/crypto/argon2"
 
@@ -125,7 +126,7 @@ func splitKeyFile(text []byte, title string, names []string) (fields []Field, ba
 			read, damage = keyFields(restored, names)
 		}
 		if damage != nil {
-			if read = keyWords(restored, title, names); read != nil {
+			if read = keyWords(restored, title, names); read != nil && utf8.ValidString(read[0].Value) {
 				damage = nil
 			}
 		}

@@ -127,7 +127,11 @@ func TestTablesComeBack(t *testing.T) {
 		wide = append(wide, byte(unit), byte(unit>>8))
 	}
 	b.tableOK("customer-import", string(wide))
-	b.tableOK("customer-import", "Organization;Name\r\n6;K\xe4se\r\n")
+	w := b.table("customer-import", "Organization;Name\r\n6;K\xe4se\r\n")
+	if w.Code != 422 || !strings.Contains(w.Body.String(), "CSV UTF-8") {
+		t.Errorf("Windows-1252: %d %s", w.Code, w.Body)
+	}
+	b.tableOK("customer-import", "\ufeffOrganization;Name\r\n6;Käse\r\n")
 	if done := b.tableOK("customer-import", "organization,name,Remarks\n7,Seven,checked\n"); len(done.Unused) != 1 || done.Unused[0] != "remarks" {
 		t.Errorf("%+v", done)
 	}

@@ -111,7 +111,7 @@ func (f field) value(c *cobra.Command, flag *pflag.Flag) (any, error) {
 	case items:
 		return readItems(c.InOrStdin(), flag.Value.String())
 	case textFile:
-		return readText(flag.Value.String())
+		return input.TextFile(flag.Value.String(), textMax)
 	case secret:
 		return readSecret(c, f.flag, flag.Value.String())
 	}
@@ -120,15 +120,6 @@ func (f field) value(c *cobra.Command, flag *pflag.Flag) (any, error) {
 
 // textMax bounds the files that flags name.
 const textMax = 16 << 20
-
-// readText reads a file as its editor meant it.
-func readText(path string) (string, error) {
-	data, err := input.File(path, textMax)
-	if err != nil {
-		return "", err
-	}
-	return input.Prose(data)
-}
 
 // readItems reads the items of a YAML description.
 func readItems(stdin io.Reader, path string) ([]signer.Terms, error) {
@@ -150,8 +141,7 @@ func readItems(stdin io.Reader, path string) ([]signer.Terms, error) {
 // readSecret reads the first line of a file, or asks for it.
 func readSecret(c *cobra.Command, what, path string) (any, error) {
 	if path != "" {
-		data, err := input.File(path, textMax)
-		return input.Secret(data), err
+		return input.SecretFile(path, textMax)
 	}
 	prompt := strings.ReplaceAll(strings.TrimSuffix(what, "-file"), "-", " ") + ": "
 	secret, err := input.AskSecret(c.InOrStdin(), c.ErrOrStderr(), prompt)

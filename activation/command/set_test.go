@@ -64,10 +64,13 @@ func (d *desk) runs(in string, args ...string) string {
 // A passphrase from the standard input is the same as from a file, whatever editor wrote it.
 func TestSecretFromStandardInput(t *testing.T) {
 	d := newDesk(t)
-	for _, in := range []string{"grün", "\ufeffgrün\r\n", "gr\xfcn\n", "\xff\xfeg\x00r\x00\xfc\x00n\x00\r\x00\n\x00"} {
+	for _, in := range []string{"grün", "\ufeffgrün\r\n", "\xff\xfeg\x00r\x00\xfc\x00n\x00\r\x00\n\x00"} {
 		if _, err := d.run(in, "signer", "unlock"); err != nil {
 			t.Errorf("%q: %v", in, err)
 		}
+	}
+	if _, err := d.run("gr\xfcn\n", "signer", "unlock"); err == nil || !strings.Contains(err.Error(), "as UTF-8") {
+		t.Errorf("Windows-1252: got %v, want how to save the file", err)
 	}
 	if _, err := d.run("blau", "signer", "unlock"); err == nil {
 		t.Error("another passphrase unlocks the key too")

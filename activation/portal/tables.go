@@ -124,7 +124,7 @@ func (x *pageRequest) sendTable(file []byte) (err error) {
 	if message.Key != "" {
 		return x.Done(kind.Name, preview.outcome(kind))
 	}
-	if preview.Text, err = input.Prose(file); err != nil {
+	if preview.Text, err = input.Text(file); err != nil {
 		return err
 	}
 	preview.Seen = preview.choice().Encode()

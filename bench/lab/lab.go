@@ -235,13 +235,9 @@ const planMax = 64 << 10
 
 // ReadPlan reads a workload file over the defaults.
 func ReadPlan(name string) (Plan, error) {
-	data, err := input.File(name, planMax)
+	text, err := input.TextFile(name, planMax)
 	if err != nil {
 		return Plan{}, err
-	}
-	text, err := input.Text(data)
-	if err != nil {
-		return Plan{}, fmt.Errorf("workload %s: %w", name, err)
 	}
 	p := DefaultPlan()
 	d := yaml.NewDecoder(strings.NewReader(text))

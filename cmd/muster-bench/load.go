@@ -202,11 +202,11 @@ func (l *loadFlags) target() error {
 		return errors.New("--key: say with --product and --module what the devices ask for and count")
 	}
 	if name, ok := strings.CutPrefix(r.Key, "@"); ok {
-		data, err := input.File(name, smallFileMax)
+		key, err := input.SecretFile(name, smallFileMax)
 		if err != nil {
 			return fmt.Errorf("--key: %w", err)
 		}
-		r.Key = strings.TrimSpace(input.Secret(data))
+		r.Key = strings.TrimSpace(key)
 	}
 	if r.Admin == "" {
 		return nil
@@ -217,8 +217,8 @@ func (l *loadFlags) target() error {
 	if l.tokens == "" {
 		return errors.New("--admin: give a token for it with --token-file (muster token create --name bench --scope read)")
 	}
-	data, err := input.File(l.tokens, smallFileMax)
-	r.Token, r.CA = strings.TrimSpace(input.Secret(data)), l.ca
+	token, err := input.SecretFile(l.tokens, smallFileMax)
+	r.Token, r.CA = strings.TrimSpace(token), l.ca
 	return err
 }
 

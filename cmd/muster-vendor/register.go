@@ -92,11 +92,11 @@ func readKept(what, path string, into any) error {
 	if _, err := os.Lstat(path); errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	text, err := input.File(path, inputMax)
+	text, err := input.TextFile(path, inputMax)
 	if err != nil {
 		return err
 	}
-	if err := json.Unmarshal(text, into); err != nil {
+	if err := json.Unmarshal([]byte(text), into); err != nil {
 		return errDamaged(what, path, err)
 	}
 	return nil

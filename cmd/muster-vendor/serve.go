@@ -126,8 +126,10 @@ func (p *program) servingPassphrase(s *serving) ([]byte, error) {
 			path = filepath.Join(dir, credential)
 		}
 	}
+	_, err := os.Stat(filepath.Join(s.Data, store.File))
+	isNew, inToken := errors.Is(err, fs.ErrNotExist), s.token.Module != ""
 	if path != "" || !input.IsTerminal(p.stdin) {
-		return p.readPassphrase(path)
+		return p.readPassphrase(path, !inToken && (!isNew || s.importKey != ""))
 	}
 	ask := func(what string) ([]byte, error) {
 		typed, err := input.AskSecret(p.stdin, p.stderr, what)
@@ -137,7 +139,7 @@ func (p *program) servingPassphrase(s *serving) ([]byte, error) {
 	if err != nil || len(typed) == 0 {
 		return nil, err
 	}
-	if _, none := os.Stat(filepath.Join(s.Data, store.File)); errors.Is(none, fs.ErrNotExist) && s.token.Module == "" {
+	if isNew && !inToken {
 		again, err := ask("the same again, since it seals a new key: ")
 		if err != nil {
 			return nil, err

@@ -3,7 +3,7 @@
 // left out.
 //
 //   - [File] and [All] read up to a limit, and refuse what is longer.
-//   - [Text] takes UTF-8 and UTF-16, [Prose] also Windows-1252, [Secret] a password.
+//   - [Text] decodes a text, and [Secret] a password.
 //   - [Whole], [Day] and [List] read values of forms and flags.
 //   - [ReadTable] reads CSV with any separator, and finds its header and the meaning of its columns.
 //   - [PEM] and [Certificates] find certificates and private keys.

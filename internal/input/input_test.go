@@ -19,6 +19,7 @@ import (
 
 	"muster/internal/input"
 	"muster/internal/testing/proof"
+	"muster/internal/testing/saved"
 )
 
 // wide is a text in UTF-16.
@@ -34,34 +35,23 @@ func wide(text string, order func(uint16) [2]byte) string {
 func little(u uint16) [2]byte { return [2]byte{byte(u), byte(u >> 8)} }
 func big(u uint16) [2]byte    { return [2]byte{byte(u >> 8), byte(u)} }
 
-func TestText(t *testing.T) {
-	const text = "Käse\nGroß €\n"
-	for name, data := range map[string]string{
-		"as it is":                text,
-		"a byte order mark":       "\ufeff" + text,
-		"Windows' line ends":      strings.ReplaceAll(text, "\n", "\r\n"),
-		"line ends of an old Mac": strings.ReplaceAll(text, "\n", "\r"),
-		"PowerShell":              wide("\ufeff"+text, little),
-		"UTF-16, big-endian":      wide("\ufeff"+text, big),
-		"UTF-16 without a mark":   wide(text, little),
+func TestFilesAsPeopleSaveThem(t *testing.T) {
+	for text, read := range map[string]func([]byte) (any, error){
+		"grün\n":                      func(data []byte) (any, error) { return input.Secret(data) },
+		"data: /srv/büro\nloops: 2\n": func(data []byte) (any, error) { return input.Settings(data) },
+		"Name;Note\nKäse;Groß\n": func(data []byte) (any, error) {
+			table, err := input.ReadTable(data, layoutOf(10, "name", "note"))
+			if err != nil {
+				return nil, err
+			}
+			return []any{len(table.Rows), table.Columns}, nil
+		},
+		"Käse\nGroß €\n": func(data []byte) (any, error) {
+			text, err := input.Text(data)
+			return strings.TrimRight(text, "\n"), err
+		},
 	} {
-		if got, err := input.Text([]byte(data)); got != text || err != nil {
-			t.Errorf("%s: %q, %v", name, got, err)
-		}
-		if got, err := input.Prose([]byte(data)); got != text || err != nil {
-			t.Errorf("%s, as prose: %q, %v", name, got, err)
-		}
-	}
-	windows := "K\xe4se\r\nGro\xdf \x80\r\n"
-	if got, err := input.Prose([]byte(windows)); got != text || err != nil {
-		t.Errorf("Windows-1252: %q, %v", got, err)
-	}
-	for data, want := range map[string]string{
-		windows: "save the file as UTF-8", "PK\x03\x04rest": "save the table as CSV", "\x7fELF\x00\x01": "no text", "a\x81": "save the file as UTF-8",
-	} {
-		if got, err := input.Text([]byte(data)); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%q: %q, %v, want an error with %q", data, got, err, want)
-		}
+		t.Run(text, func(t *testing.T) { saved.Check(t, text, read) })
 	}
 }
 
@@ -85,7 +75,7 @@ func TestFile(t *testing.T) {
 // before can still be opened.
 func TestSecret(t *testing.T) {
 	for _, data := range []string{
-		"grün", "grün\n", "grün\r\nnote", "\ufeffgrün\r\n", "gr\xfcn\r\n", wide("\ufeffgrün", little), wide("\ufeffgrün\r\nnote", little),
+		"grün", "grün\n", "grün\r\nnote", "\ufeffgrün\r\n", wide("\ufeffgrün", little), wide("\ufeffgrün\r\nnote", little),
 		wide("\ufeffgrün\n", little), wide("\ufeffgrün\r\n", big), wide("\ufeffgrün\n", big), wide("\ufeffgrün", big),
 	} {
 		before, _, _ := strings.Cut(data, "\n")
@@ -93,13 +83,13 @@ func TestSecret(t *testing.T) {
 		if got, err := input.SecretLine(strings.NewReader(data)); got != "grün" || err != nil {
 			t.Errorf("from a stream, %q: %q, %v", data, got, err)
 		}
-		if got := input.Secret([]byte(data)); got != "grün" || before != got && !slices.Contains(input.FormerSecrets(got), before) {
+		if got, _ := input.Secret([]byte(data)); got != "grün" || before != got && !slices.Contains(input.FormerSecrets(got), before) {
 			t.Errorf("%q: %q, formerly %q", data, got, before)
 		}
 	}
 	const random = "\x81\x00\x9d\r\xff"
-	if got := input.Secret([]byte(random)); got != random {
-		t.Errorf("random bytes become %q", got)
+	if got, err := input.Secret([]byte(random)); got != random || err == nil {
+		t.Errorf("random bytes: got %q, %v; want them unchanged, and an error", got, err)
 	}
 }
 
@@ -206,7 +196,6 @@ func TestReadTable(t *testing.T) {
 		"title rows":          "Our \"best\" customers, by region, 2026\nAs of;1.12.\n\nName;Note\nKäse;Weber, Groß\n",
 		"the header again":    plain + "Name,Note\n",
 		"numbered rows":       ";Name;Note\n1;Käse;Weber, Groß\n",
-		"Windows-1252":        "Name;Note\r\nK\xe4se;Weber, Gro\xdf\r\n",
 	} {
 		table, err := input.ReadTable([]byte(text), layoutOf(10, "name", "note"))
 		if err != nil || len(table.Rows) != 1 {
@@ -222,6 +211,7 @@ func TestReadTable(t *testing.T) {
 	for text, want := range map[string]string{
 		"name\na\nb\nc\n": "line 4: there are more than 2 rows", "name\na,b\n": `line 2: "b" stands in a column without a name`,
 		"name\n\"a\n": "a quote is missing", "name\nMÃ¼ller\n": "line 2: \"MÃ¼ller\" was opened in another encoding", "PK\x03\x04": "save the table as CSV",
+		"name\nK\xe4se\n": `in Excel, as "CSV UTF-8"`,
 	} {
 		if table, err := input.ReadTable([]byte(text), layoutOf(2, "name")); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %+v, %v, want %q", text, table, err, want)

@@ -13,6 +13,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"muster/internal/textfile"
 )
 
 // PEMMax bounds a text with certificates or keys, in bytes. The root certificates of a whole system take some 300 KiB.
@@ -173,10 +175,7 @@ var (
 
 // plainPEM undoes the encodings and escapes that a text got on its way.
 func plainPEM(data []byte) string {
-	text, err := Prose(data)
-	if err != nil { // the blocks may be intact, whatever is around them
-		text = strings.ReplaceAll(string(data), "\x00", "")
-	}
+	text, _ := textfile.Decode(data)
 	text = pemEscape.ReplaceAllStringFunc(html.UnescapeString(text), func(escape string) string {
 		character, _ := hex.DecodeString(escape[len(escape)-2:])
 		return string(character)

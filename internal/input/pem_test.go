@@ -15,7 +15,6 @@ import (
 	"strings"
 	"testing"
 
-	"golang.org/x/text/encoding/charmap"
 	"golang.org/x/text/encoding/unicode"
 )
 
@@ -65,7 +64,6 @@ func TestPEMInAllItsForms(t *testing.T) {
 	want := one + two
 	with := func(pairs ...string) string { return strings.NewReplacer(pairs...).Replace(want) }
 	wide := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder()
-	western := charmap.Windows1252.NewEncoder()
 	trusted := armored("TRUSTED CERTIFICATE", slices.Concat(second, []byte{48, 0}))
 	inJSON := func(text string) string { return string(must(json.Marshal(map[string]string{"ca": text}))) }
 	for name, text := range map[string]string{
@@ -86,7 +84,6 @@ func TestPEMInAllItsForms(t *testing.T) {
 		"blank lines":               with("\n", " \n\n"),
 		"Bag Attributes":            "Bag Attributes\n    friendlyName: M\xfcller\x81\nsubject=CN = a\n" + want,
 		"en dashes":                 with("-----", "–––––"),
-		"Word":                      must(western.String(with("-----", "—–", " ", "\u00a0"))),
 		"a marker that was wrapped": with(" CERT", "\n> CERT"),
 		"Slack":                     "```" + with("A", "A\u200b") + "```",
 		"HTML":                      "<p>" + strings.ReplaceAll(html.EscapeString(with("\n", "\n> ")), "\n", "<br />"),

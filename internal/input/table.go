@@ -10,9 +10,12 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+	"unicode/utf8"
 
 	"golang.org/x/text/encoding/charmap"
 	wide "golang.org/x/text/encoding/unicode"
+
+	"muster/internal/textfile"
 )
 
 // Table is a table with the meaning of its columns.
@@ -121,8 +124,10 @@ var errWide = fmt.Errorf("the table has more than %d columns; remove those that 
 // ReadTable reads CSV with commas, semicolons, tabs or bars. It skips the lines above the header, empty rows,
 // repetitions of the header, and the lines that it lists in [Table.Skipped].
 func ReadTable(data []byte, l Layout) (*Table, error) {
-	text, err := Prose(data)
-	if err != nil {
+	text, err := Text(data)
+	if errors.Is(err, textfile.ErrEncoding) {
+		return nil, fmt.Errorf(`%w (in Excel, as "CSV UTF-8")`, err)
+	} else if err != nil {
 		return nil, err
 	}
 	t, h := &Table{layout: &l}, l.headOf(text)
@@ -261,11 +266,7 @@ func beginning(text string) string {
 // garbled reports whether a text in UTF-8 was taken for Windows-1252 and saved so: MÃ¼ller.
 func garbled(text string) bool {
 	before, err := charmap.Windows1252.NewEncoder().String(text)
-	if err != nil || before == text {
-		return false
-	}
-	_, known, err := decoded([]byte(before))
-	return err == nil && known
+	return err == nil && before != text && utf8.ValidString(before)
 }
 
 // Guard keeps a spreadsheet from taking a text for a formula: it gets an apostrophe in front.

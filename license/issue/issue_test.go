@@ -296,8 +296,10 @@ func TestOpenKey(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if key, err := OpenKey(pair.Private, []byte(passphrase)); err != nil || key.ID != pair.ID {
-			t.Errorf("sealed with %q: %v", sealed, err)
+		for _, given := range []string{passphrase, "gr\xfcn"} {
+			if key, err := OpenKey(pair.Private, []byte(given)); err != nil || key.ID != pair.ID {
+				t.Errorf("sealed with %q, opened with %q: %v", sealed, given, err)
+			}
 		}
 		if _, err := OpenKey(pair.Private, []byte("blau")); license.KindOf(err) != license.WrongPassphrase {
 			t.Errorf("sealed with %q, another passphrase: %v", sealed, err)

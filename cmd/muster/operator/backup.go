@@ -19,6 +19,7 @@ import (
 	"muster/internal/memory"
 	"muster/internal/remote"
 	"muster/internal/terminal"
+	"muster/internal/textfile"
 )
 
 func (a *connection) backupCommand() *cobra.Command {
@@ -230,15 +231,14 @@ func decrypted(cmd *cobra.Command, r io.Reader, identityFile string) (io.Reader,
 // passphraseOf asks for the passphrase of a file that is encrypted to one.
 type passphraseOf struct{ cmd *cobra.Command }
 
-// Unwrap implements [age.Identity]. Backups of releases up to 0.3 may be sealed with one of the
-// [input.FormerSecrets].
+// Unwrap implements [age.Identity]. A backup may be sealed with one of the [input.FormerSecrets].
 func (p passphraseOf) Unwrap(stanzas []*age.Stanza) (key []byte, err error) {
 	if len(stanzas) != 1 || stanzas[0].Type != "scrypt" {
 		return nil, age.ErrIncorrectIdentity
 	}
 	warnOfMemory(p.cmd.ErrOrStderr(), "raise the limit")
 	passphrase, err := input.AskSecret(p.cmd.InOrStdin(), p.cmd.ErrOrStderr(), "passphrase of the backup: ")
-	if err != nil {
+	if err != nil && !errors.Is(err, textfile.ErrEncoding) { // the backup shows whether such bytes are right
 		return nil, err
 	}
 	for _, tried := range append([]string{passphrase}, input.FormerSecrets(passphrase)...) {

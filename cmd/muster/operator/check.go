@@ -14,6 +14,7 @@ import (
 	"muster/internal/pasted"
 	"muster/internal/remote"
 	"muster/internal/terminal"
+	"muster/internal/textfile"
 )
 
 // checkCommand tests the way to a server. It needs neither a data directory nor a login.
@@ -65,8 +66,9 @@ func keyToCheck(cmd *cobra.Command, argument string) (string, error) {
 		return input.AskSecret(cmd.InOrStdin(), cmd.ErrOrStderr(), "License key: ")
 	}
 	if argument == "-" {
-		text, err := input.FileOrStdin(argument, cmd.InOrStdin(), pasted.TextMax)
-		return string(text), err
+		data, err := input.FileOrStdin(argument, cmd.InOrStdin(), pasted.TextMax)
+		text, _ := textfile.Decode(data) // a key has a checksum
+		return text, err
 	}
 	key, err := licenseKeyIn(argument)
 	if key == "" && err == nil {

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
-	"unicode/utf8"
 
 	"muster/admin"
 	"muster/internal/cli"
@@ -99,7 +98,7 @@ func (s *session) readInput(path string, max int64) ([]byte, error) {
 	return input.FileOrStdin(path, s.in, max)
 }
 
-// readText is readInput for a text, in whatever encoding it was saved.
+// readText is readInput for a text.
 func (s *session) readText(path string, max int64) (string, error) {
 	data, err := s.readInput(path, max)
 	if err != nil {
@@ -120,15 +119,11 @@ func (s *session) readSecret(path string) (*string, error) {
 	if path == "" {
 		return nil, nil
 	}
-	text, err := s.readInput(path, secretMax)
+	text, err := s.readText(path, secretMax)
 	if err != nil {
 		return nil, err
 	}
-	secret := strings.TrimRight(string(text), "\r\n")
-	if !strings.Contains(secret, "\n") || !utf8.ValidString(secret) { // a secret of several lines stays as it is
-		secret = input.Secret(text)
-	}
-	return &secret, nil
+	return new(strings.TrimRight(text, "\n")), nil
 }
 
 // newPassword asks for a new password twice, or reads a line where no person can be asked.
@@ -151,7 +146,7 @@ func (s *session) readPassword(given string) (*string, error) {
 	}
 	line, err := input.SecretLine(s.in)
 	if err != nil {
-		return nil, fmt.Errorf("password from the standard input: %w", err)
+		return nil, fmt.Errorf("--password -: %w", err)
 	}
 	if line == "" {
 		return nil, remote.Usage("--password -: the standard input is empty; give --password \"\" for none")

@@ -187,11 +187,7 @@ func (u unattended) invitation(args []string, data, name string) (invitation, re
 	case storage.IsReplicated(data):
 		return "", data + " belongs to a node already", nil
 	}
-	text := ""
-	file, err := input.File(u.file, invitationMax)
-	if err == nil {
-		text, err = input.Text(file)
-	}
+	text, err := input.TextFile(u.file, invitationMax)
 	switch {
 	case strings.TrimSpace(text) == firstWord, errors.Is(err, fs.ErrNotExist) && name == u.first:
 		return "", "node " + name + " begins the cluster", nil
@@ -200,10 +196,12 @@ func (u unattended) invitation(args []string, data, name string) (invitation, re
 	case errors.Is(err, fs.ErrNotExist):
 		return "", "", fmt.Errorf("there is no invitation for node %s: put what \"muster cluster invite\" prints into %s; "+
 			"only to begin a new cluster, write the word %q there", name, u.file, firstWord)
+	case err != nil:
+		return "", "", err
 	}
 	words := strings.Fields(text) // the whole line that "muster cluster invite" prints will do
-	if err != nil || len(words) == 0 {
-		return "", "", fmt.Errorf("%s has no invitation: %w", u.file, cmp.Or(err, io.EOF))
+	if len(words) == 0 {
+		return "", "", fmt.Errorf("%s has no invitation: put what \"muster cluster invite\" prints into it", u.file)
 	}
 	return words[len(words)-1], "", nil
 }
@@ -399,12 +397,12 @@ func (a *connection) clusterExportCommand() *cobra.Command {
 
 func (a *connection) clusterImportCommand() *cobra.Command {
 	cmd := a.command("import FILE", "Import the usage from \"muster cluster export\"; no report counts twice", cobra.ExactArgs(1), func(s *session, args []string) error {
-		text, err := s.readInput(args[0], admin.UncountedMax)
+		text, err := s.readText(args[0], admin.UncountedMax)
 		if err != nil {
 			return err
 		}
 		var in admin.Uncounted
-		if err := json.Unmarshal(text, &in); err != nil || in.Cluster == "" {
+		if err := json.Unmarshal([]byte(text), &in); err != nil || in.Cluster == "" {
 			return fmt.Errorf("%s was not written by \"muster cluster export\", or is damaged", args[0])
 		}
 		out, err := s.importUses(&in)

@@ -10,6 +10,9 @@ import (
 
 	"filippo.io/age"
 	"github.com/spf13/cobra"
+
+	"muster/internal/testing/saved"
+	"muster/license/issue"
 )
 
 // grün, as Notepad and PowerShell save it.
@@ -21,22 +24,15 @@ var savedSecrets = map[string]string{
 	"Windows-1252":             "gr\xfcn\r\n",
 }
 
-// A password from the standard input is the one that a person types, whatever encoding its
-// file has.
+// A password from the standard input is the one that a person types.
 func TestPasswordFromInput(t *testing.T) {
-	for name, text := range savedSecrets {
-		s := &session{in: strings.NewReader(text)}
-		if got, err := s.newPassword(""); got != "grün" || err != nil {
-			t.Errorf("%s: %q, %v", name, got, err)
-		}
-		s.in = strings.NewReader(text)
-		if got, err := s.readPassword("-"); err != nil || *got != "grün" {
-			t.Errorf("%s, of a project: %v, %v", name, got, err)
-		}
-	}
+	from := func(data []byte) *session { return &session{in: bytes.NewReader(data)} }
+	saved.Check(t, "grün\n", func(data []byte) (any, error) { return from(data).readPassword("-") })
+	saved.Check(t, "grün\n", func(data []byte) (any, error) { return from(data).newPassword("") })
+	saved.Check(t, "grün\nblau\n", func(data []byte) (any, error) { return from(data).readSecret("-") })
 }
 
-// A backup that was sealed with the bytes of such a file opens with the passphrase.
+// A backup that was sealed with the bytes of such a file opens with the passphrase, and with that file.
 func TestFormerPassphrase(t *testing.T) {
 	for name, text := range savedSecrets {
 		raw, _, _ := strings.Cut(text, "\n")
@@ -56,17 +52,29 @@ func TestFormerPassphrase(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		cmd := &cobra.Command{}
-		cmd.SetIn(strings.NewReader("grün\n"))
-		plain, err := decrypted(cmd, &sealed, "")
-		if err != nil {
-			t.Errorf("%s: %v", name, err)
-			continue
-		}
-		if got, err := io.ReadAll(plain); string(got) != "backup" || err != nil {
-			t.Errorf("%s: %q, %v", name, got, err)
+		for _, given := range []string{"grün\n", text} {
+			cmd := &cobra.Command{}
+			cmd.SetIn(strings.NewReader(given))
+			plain, err := decrypted(cmd, bytes.NewReader(sealed.Bytes()), "")
+			if err != nil {
+				t.Fatalf("%s, opened with %q: %v", name, given, err)
+			}
+			if got, err := io.ReadAll(plain); string(got) != "backup" || err != nil {
+				t.Errorf("%s: %q, %v", name, got, err)
+			}
 		}
 	}
+}
+
+func TestKeyFileBesideALicense(t *testing.T) {
+	pair, err := issue.NewKeyPair("Müller", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	saved.Check(t, string(pair.Public), func(data []byte) (any, error) {
+		s := &session{in: bytes.NewReader(data)}
+		return s.readImportFiles([]string{"../../../license/testdata/example.lic", "-"})
+	})
 }
 
 // A file that is far too large for a key is not read whole.

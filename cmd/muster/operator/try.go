@@ -22,6 +22,7 @@ import (
 	"muster/internal/input"
 	"muster/internal/pasted"
 	"muster/internal/remote"
+	"muster/internal/textfile"
 	"muster/license"
 )
 
@@ -89,7 +90,8 @@ Away from the server, give the license key or its file, --product and --vendor-k
 func licenseKeyIn(argument string) (text string, err error) {
 	if _, err := os.Stat(argument); err == nil || errors.Is(err, fs.ErrPermission) {
 		data, err := input.File(argument, pasted.TextMax)
-		return cmp.Or(string(data), "\n"), err // an empty file names no project
+		text, _ = textfile.Decode(data) // a key has a checksum
+		return cmp.Or(text, "\n"), err  // an empty file names no project
 	}
 	if sdk.CheckKey(argument) == nil || len(argument) > nameLongest || keyStart.MatchString(argument) {
 		return argument, nil

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/text/encoding/unicode"
+
 	"muster/admin"
 	"muster/cmd/muster/program"
 	"muster/internal/testing/proof"
@@ -97,7 +99,8 @@ func TestLicenseFilesFromSettings(t *testing.T) { // [TOOL-3]
 func TestActivationLinkFromSettings(t *testing.T) { // [TOOL-3]
 	v, first := newVendorSite(t), newCLI(t)
 	sold := v.sell()
-	first.restartWith(admin.Presets{LicenseFiles: []string{saved(t, "link.txt", []byte(sold.KeyLink+"\n"))}})
+	link, _ := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().Bytes([]byte(sold.KeyLink + "\r\n"))
+	first.restartWith(admin.Presets{LicenseFiles: []string{saved(t, "link.txt", link)}}) // as PowerShell saves it
 	proof.Until(t, "the link is activated", func() bool { return first.revision(sold.License) == 1 })
 	if err := first.checkIn(v.key); err != nil {
 		t.Fatal(err)

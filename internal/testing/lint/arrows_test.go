@@ -39,6 +39,7 @@ var arrows = map[string][]string{
 	"internal/private":             {},
 	"internal/deviceuses":          {"license", "protocol"},
 	"internal/pasted":              {},
+	"internal/textfile":            {},
 	"internal/words":               {},
 	"internal/calendar":            {},
 	"internal/itemwords":           {"internal/quota", "internal/words", "license"},
@@ -75,6 +76,7 @@ var arrows = map[string][]string{
 	"internal/cli":                 {"internal/input", "internal/remote", "internal/terminal"},
 	"internal/web":                 {"internal/accept", "internal/certificate", "internal/chain", "internal/input", "internal/notices", "internal/words"},
 	"internal/testing/browsertest": {},
+	"internal/testing/saved":       {},
 	"internal/certificate":         {"internal/files", "internal/input", "internal/notices", "internal/problems"},
 	"internal/testing/bundle":      {"internal/outbound"},
 	"internal/chain":               {},
@@ -273,7 +275,7 @@ func checkImport(t *testing.T, from, to, path string) {
 		return
 	}
 	inner, ours := strings.CutPrefix(to, module)
-	alwaysAllowed := inner == "internal/words" || inner == "internal/calendar" ||
+	alwaysAllowed := inner == "internal/words" || inner == "internal/calendar" || inner == "internal/textfile" ||
 		inner == "internal/itemwords" && slices.Contains(allowed, "license")
 	if ours && inner != from && !alwaysAllowed && !slices.Contains(allowed, inner) && !strings.HasSuffix(path, "_test.go") {
 		t.Errorf("%s: %s may not import %s, only %s", path, from, inner, strings.Join(allowed, ", "))

@@ -116,7 +116,8 @@ func TestNamedPagesExist(t *testing.T) {
 func TestQuotedMessagesExist(t *testing.T) {
 	pages, quote := userPages(t), regexp.MustCompile("`([^`]+)`")
 	var texts string
-	for line := range grepSources(t, `".*"`, "license/*.go", "engine/catalog/*.go", "admin/*.go", ":!*_test.go") {
+	for line := range grepSources(t, `".*"`, "license/*.go", "engine/catalog/*.go", "admin/*.go",
+		"internal/textfile/*.go", ":!*_test.go") {
 		texts += line
 	}
 	for _, name := range []string{"operate/troubleshooting.md", "operate/single-sign-on.md"} {
