@@ -78,7 +78,7 @@ func TestGivenCertificate(t *testing.T) {
 		"issuer first":       {between.pem() + leaf.pem(), key, "", ""},
 		"from the root down": {root.pem() + between.pem() + leaf.pem(), key, "", ""},
 		"from an email": {
-			"> " + strings.ReplaceAll(leaf.pem()+between.pem(), "\n", "\n> "), strings.ReplaceAll(key, "\n", `\n`), "", "",
+			"> " + strings.ReplaceAll(leaf.pem()+between.pem(), "\n", "\n> "), key, "at the start of their lines", "",
 		},
 		"DER":                {string(leaf.cert.Raw) + string(between.cert.Raw), key, "", ""},
 		"without its issuer": {leaf.pem(), key, "", `put that of \"CN=between\" behind it`},

@@ -5,12 +5,8 @@ import (
 	"crypto/x509"
 	"encoding/asn1"
 	"encoding/base64"
-	"encoding/json"
 	"encoding/pem"
-	"html"
 	"math/big"
-	"mime/quotedprintable"
-	"net/url"
 	"slices"
 	"strings"
 	"testing"
@@ -49,52 +45,23 @@ func bundleOf(certificates []byte) []byte {
 	return value(0, asn1.TagSequence, id(2), value(2, 0, signed))
 }
 
-func quotedPrintable(text string) string {
-	var b strings.Builder
-	w := quotedprintable.NewWriter(&b)
-	w.Binary = true
-	must(w.Write([]byte(text)))
-	_ = w.Close()
-	return b.String()
-}
-
 func TestPEMInAllItsForms(t *testing.T) {
 	first, second := testCertificate(1), testCertificate(300)
 	one, two := armored("CERTIFICATE", first), armored("CERTIFICATE", second)
 	want := one + two
-	with := func(pairs ...string) string { return strings.NewReplacer(pairs...).Replace(want) }
 	wide := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder()
 	trusted := armored("TRUSTED CERTIFICATE", slices.Concat(second, []byte{48, 0}))
-	inJSON := func(text string) string { return string(must(json.Marshal(map[string]string{"ca": text}))) }
 	for name, text := range map[string]string{
 		"as it is":                  want,
-		"Windows":                   "\ufeff" + with("\n", "\r\n"),
-		"two files with marks":      "\ufeff" + one + "\ufeff" + two,
+		"Windows":                   "\ufeff" + strings.ReplaceAll(want, "\n", "\r\n"),
 		"PowerShell":                must(wide.String(want)),
+		"no last line end":          strings.TrimSpace(want),
 		"a NUL at the end":          want + "\x00",
-		"YAML":                      "ca: |\n    " + with("\n", "\n    "),
-		"a reply":                   "Ann wrote:\n> > " + with("\n", "\n> > ") + "\nRegards",
-		"a comment":                 "# " + with("\n", "\n# "),
-		"JSON":                      inJSON(want),
-		"JSON in JSON":              inJSON(inJSON(with("\n", "\r\n"))),
-		"JSON of PHP and .NET":      with("\n", `\n`, "/", `\/`, "+", `\u002B`, "=", `\u003d`),
-		"one line":                  with("\n", " "),
-		"no line breaks":            with("\n", ""),
-		"joined files":              strings.TrimSpace(one) + two,
-		"blank lines":               with("\n", " \n\n"),
+		"blank lines":               strings.ReplaceAll(want, "\n", " \n\n"),
 		"Bag Attributes":            "Bag Attributes\n    friendlyName: M\xfcller\x81\nsubject=CN = a\n" + want,
-		"en dashes":                 with("-----", "–––––"),
-		"a marker that was wrapped": with(" CERT", "\n> CERT"),
-		"Slack":                     "```" + with("A", "A\u200b") + "```",
-		"HTML":                      "<p>" + strings.ReplaceAll(html.EscapeString(with("\n", "\n> ")), "\n", "<br />"),
-		"XML":                       with("\n", "&#13;&#10;", "+", "&#43;"),
-		"the source of an email":    quotedPrintable(want),
-		"a header of nginx":         url.PathEscape(want),
-		"a secret of Kubernetes":    base64.StdEncoding.EncodeToString([]byte(want)) + "\n",
+		"other blocks":              armored("DH PARAMETERS", []byte{48, 0}) + want,
 		"older labels":              armored("X509 CERTIFICATE", first) + trusted,
-		"behind one that is cut":    two[:100] + "\n" + want,
 		"DER":                       string(first) + string(second),
-		"DER without markers":       base64.StdEncoding.EncodeToString(slices.Concat(first, second)),
 		".p7b":                      string(bundleOf(slices.Concat(first, second))),
 		".p7b as text":              armored("PKCS7", bundleOf(slices.Concat(first, second))),
 		".p7b as Windows labels it": armored("CERTIFICATE", bundleOf(slices.Concat(first, second))),
@@ -105,25 +72,42 @@ func TestPEMInAllItsForms(t *testing.T) {
 	}
 }
 
+// No certificate of a chain or a bundle is left out silently.
+func TestDamagedPEMIsRefused(t *testing.T) {
+	one, two := armored("CERTIFICATE", testCertificate(1)), armored("CERTIFICATE", testCertificate(300))
+	unmarked := unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM).NewEncoder()
+	for name, c := range map[string]struct{ text, want string }{
+		"one is cut":            {two[:100] + "\n" + one, "is damaged"},
+		"a line is missing":     {one + strings.Replace(two, strings.Split(two, "\n")[2]+"\n", "", 1), "is damaged"},
+		"joined in one line":    {one + strings.TrimSpace(one) + two, "at the start of their lines"},
+		"indented":              {one + "  " + strings.ReplaceAll(two, "\n", "\n  "), "at the start of their lines"},
+		"UTF-16 without a mark": {must(unmarked.String(one)), "save the file as UTF-8"},
+		"encoded once more":     {base64.StdEncoding.EncodeToString([]byte(one)), "no certificate"},
+	} {
+		if _, err := Certificates([]byte(c.text)); err == nil || !strings.Contains(err.Error(), c.want) {
+			t.Errorf("%s: got %v, want %q", name, err, c.want)
+		}
+	}
+}
+
 func TestPEMOfKeys(t *testing.T) {
 	der := must(x509.MarshalPKCS8PrivateKey(testKey))
 	key := armored("PRIVATE KEY", der)
-	for _, text := range []string{string(der), strings.ReplaceAll(key, "\n", `\n`)} {
-		if got, err := PEM([]byte(text)); got != key || err != nil {
-			t.Errorf("got %q, %v", got, err)
-		}
+	if got, err := PEM([]byte(key)); got != key || err != nil {
+		t.Errorf("got %q, %v", got, err)
 	}
 	lines := strings.Split(key, "\n")
-	cut := strings.Replace(key, lines[1], lines[1][:40], 1)
+	cut := strings.Replace(key, lines[1], lines[1][:41], 1)
 	sealed := "Proc-Type: 4,ENCRYPTED\nDEK-Info: AES-128-CBC,00\n\n" + lines[1]
 	for _, c := range []struct{ text, want string }{
-		{cut, "the private key is damaged"},
-		{cut + armored("CERTIFICATE", testCertificate(1)), "the private key is damaged"},
-		{lines[0] + lines[1][:60], "the private key is damaged"},
+		{cut, "key is damaged"},
+		{cut + armored("CERTIFICATE", testCertificate(1)), "key is damaged"},
+		{lines[0] + lines[1][:60], "key is damaged"},
 		{strings.Replace(key, lines[1], sealed, 1), "passphrase"},
 		{armored("ENCRYPTED PRIVATE KEY", der), "passphrase"},
 		{"Hello " + lines[1], "no certificate or key"},
-		{strings.Repeat("-----BEGIN A-----", PEMMax/17), "no certificate or key"},
+		{string(der), "openssl pkey"},
+		{strings.Repeat("-----BEGIN A-----", PEMMax/17), "is damaged"},
 		{key + strings.Repeat(" ", PEMMax), "1 MiB"},
 	} {
 		_, err := PEM([]byte(c.text))

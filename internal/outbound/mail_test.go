@@ -506,7 +506,7 @@ func TestTrustKeepsCertificatesAlone(t *testing.T) {
 	c := newCertificate(t)
 	der, _ := x509.MarshalPKCS8PrivateKey(c.PrivateKey)
 	key := pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der})
-	given := Trust{Mode: TrustCA, CA: strings.ReplaceAll(string(key)+caOf(c), "\n", " ")}
+	given := Trust{Mode: TrustCA, CA: strings.ReplaceAll(string(key)+caOf(c), "\n", "\r\n")}
 	stored := given
 	if err := stored.Check(); err != nil || stored.CA != caOf(c) || !stored.Same(given) {
 		t.Errorf("stored %q, %v", stored.CA, err)
