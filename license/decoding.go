@@ -1,11 +1,13 @@
 package license
 
 import (
+	"bufio"
 	"cmp"
 	"html"
+	"io"
+	"mime/quotedprintable"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -73,35 +75,11 @@ func visible(line string) string {
 	}, line)
 }
 
-// referenceMax bounds the length of a reference for HTML, without its "&".
-const referenceMax = 32
+// reference is an escape for HTML. Package html also takes one without its semicolon, but "Print&copy" is a name.
+var reference = regexp.MustCompile(`&#?[0-9A-Za-z]+;`)
 
-// unescape undoes one escape for HTML. A reference without its semicolon is left alone: "AT&T" is a name.
-func unescape(text string) string {
-	before, rest, found := strings.Cut(text, "&")
-	if !found {
-		return text
-	}
-	var out strings.Builder
-	for ; found; before, rest, found = strings.Cut(rest, "&") {
-		out.WriteString(before)
-		n := 1 + strings.IndexFunc(rest, func(r rune) bool { return r != '#' && !unicode.IsLetter(r) && !unicode.IsDigit(r) })
-		if n < 2 || n > referenceMax || rest[n-1] != ';' {
-			out.WriteByte('&')
-			continue
-		}
-		reference := "&" + rest[:n]
-		switch c := html.UnescapeString(reference); c {
-		case "\n", "\r", droppedLine:
-			out.WriteString(reference) // lines stay lines
-		default:
-			out.WriteString(c)
-		}
-		rest = rest[n:]
-	}
-	out.WriteString(before)
-	return out.String()
-}
+// unescape undoes one level of escapes for HTML.
+func unescape(text string) string { return reference.ReplaceAllStringFunc(text, html.UnescapeString) }
 
 // quotedEnd is a base64 value that ends as quoted-printable writes it, before the end of its line or the next field. A
 // signature, a root, a salt or a key ends with "=".
@@ -112,8 +90,8 @@ func quotedPrintable(text string) bool {
 	return strings.Contains(text, "=3") && quotedEnd.MatchString(text)
 }
 
-// decodeQuotedPrintable joins the lines that end with "=" and undoes the rest. It passes over what it can't read.
-func decodeQuotedPrintable(text string) string {
+// decodeQuotedPrintable joins the lines that end with "=" itself, so that all lines keep their numbers.
+func decodeQuotedPrintable(text string) (string, error) {
 	var out lineWriter
 	more := false // the line before goes on
 	for line := range strings.SplitSeq(text, "\n") {
@@ -122,7 +100,6 @@ func decodeQuotedPrintable(text string) string {
 			continue
 		}
 		part, soft := strings.CutSuffix(strings.TrimRight(line, " \t"), "=")
-		part = unquotePrintable(part)
 		if more {
 			out.extend("", part)
 		} else {
@@ -130,25 +107,10 @@ func decodeQuotedPrintable(text string) string {
 		}
 		more = soft
 	}
-	return out.String()
-}
-
-func unquotePrintable(s string) string {
-	if !strings.Contains(s, "=") {
-		return s
-	}
-	out := make([]byte, 0, len(s))
-	for i := 0; i < len(s); i++ {
-		if s[i] == '=' && i+2 < len(s) {
-			if c, err := strconv.ParseUint(s[i+1:i+3], 16, 8); err == nil && (c >= ' ' || strings.IndexByte("\t\v\f", byte(c)) >= 0) {
-				out = append(out, byte(c))
-				i += 2
-				continue
-			}
-		}
-		out = append(out, s[i])
-	}
-	return string(out)
+	text = strings.ReplaceAll(out.String(), droppedLine, "=00")
+	in := bufio.NewReaderSize(strings.NewReader(text), len(text)) // a line has to fit the buffer
+	decoded, err := io.ReadAll(quotedprintable.NewReader(in))
+	return unixLines(string(decoded)), err
 }
 
 // base64Length is how long a value becomes that is one word and can't be broken at a space. With a "=" it is whole before.

@@ -1,6 +1,7 @@
 package license
 
 import (
+	"html"
 	"strings"
 	"testing"
 
@@ -46,6 +47,38 @@ func TestBlankLinesThatMailAddedAreDropped(t *testing.T) {
 	signed = signAsWritten(t, f, "# our first license\n"+string(f.unsignedText()))
 	text, block, _ := strings.Cut(signed, beginLine)
 	wantRestored(t, "in the block of a file with comments", text+beginLine+doubleSpaced(block), signed)
+}
+
+// Names stay as they are, although HTML reads some of them as escapes without a semicolon. [FILE-1] [FILE-5]
+func TestNamesWithAmpersand(t *testing.T) {
+	for _, name := range []string{"AT&T", "Print&copy", "Smith&notary", "R&D; Sales", "A & B", "Salt&#35"} {
+		key := keyFromSeed(name, make([]byte, 32)).Public()
+		public, err := key.MarshalText()
+		if err != nil {
+			t.Fatalf("%s: %v", name, err)
+		}
+		f := exampleFile(t)
+		f.Items[0].Description = name
+		signed := string(mustSign(t, f))
+		for _, change := range []func(string) string{mangles[0].do, html.EscapeString, quotePrintable} {
+			if got, err := ParsePublicKey([]byte(change(string(public)))); err != nil || got.Vendor != name {
+				t.Errorf("the key of %q is that of %q; %v", name, got.Vendor, err)
+			}
+			wantRestored(t, name, change("Hello,\n"+signed), signed)
+		}
+	}
+}
+
+// [FILE-1]
+func TestQuotedPrintable(t *testing.T) {
+	f := exampleFile(t)
+	signed := string(mustSign(t, f))
+	wantRestored(t, "behind a long line", quotePrintable(strings.Repeat("Hello ", 1000)+"\n"+signed), signed)
+	public, _ := acmeKey().Public().MarshalText()
+	damaged := strings.Replace(quotePrintable(string(public)), "KeyId", "Key\x01Id", 1)
+	if _, err := ParsePublicKey([]byte(damaged)); err == nil || !strings.Contains(err.Error(), "quoted-printable text is damaged") {
+		t.Errorf("got %v, want that the encoding is damaged", err)
+	}
 }
 
 func TestTypographyIsBlamedOnlyForABadSignature(t *testing.T) {

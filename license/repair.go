@@ -107,7 +107,10 @@ func (fr *frame) clean(text string) (string, *Error) {
 			}
 		}
 		if quotedPrintable(file) {
-			text = decodeQuotedPrintable(file)
+			var err error
+			if text, err = decodeQuotedPrintable(file); err != nil {
+				return file, fault(Syntax, "", "the quoted-printable text is damaged; get the file again as an attachment")
+			}
 			continue
 		}
 		if bad == nil {
