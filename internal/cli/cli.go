@@ -6,11 +6,13 @@ package cli
 
 import (
 	"fmt"
+	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"muster/internal/input"
 	"muster/internal/remote"
 )
 
@@ -19,6 +21,9 @@ func Finish(root *cobra.Command, groups []Group) {
 	root.PersistentFlags().BoolP(yesFlag, "y", false, "answer yes to the question before a permanent change")
 	root.PersistentPreRunE = func(cmd *cobra.Command, args []string) error {
 		warnOfEmptyFilters(cmd)
+		if err := checkServerFlags(cmd); err != nil {
+			return err
+		}
 		return checkNewName(cmd, args)
 	}
 	root.SetFlagErrorFunc(explainFlag)
@@ -54,6 +59,25 @@ func warnOfEmptyFilters(cmd *cobra.Command) {
 			Warn(cmd, "--"+f.Name+" is empty, so it does not limit this command")
 		}
 	})
+}
+
+// checkServerFlags applies [input.CheckPlain] to the flags that name a server, or else to their variables.
+func checkServerFlags(cmd *cobra.Command) error {
+	for _, name := range []string{"data", "url", "token", "ca"} {
+		flag := cmd.Flag(name)
+		if flag == nil {
+			continue
+		}
+		source, value := "--"+name, flag.Value.String()
+		if !flag.Changed {
+			source = strings.ToUpper(strings.ReplaceAll(cmd.Root().Name(), "-", "_") + "_" + name)
+			value = os.Getenv(source)
+		}
+		if err := input.CheckPlain(value); err != nil {
+			return remote.Usage("%s: %w", source, err)
+		}
+	}
+	return nil
 }
 
 // Connect finds the server of a command. If that is another one than its flags suggest, a person is asked and a script

@@ -102,7 +102,7 @@ type durationFlag struct{ pflag.Value }
 
 // Set implements [pflag.Value]. A text that can't be read leaves the value as it is.
 func (d *durationFlag) Set(text string) error {
-	text = Plain(text)
+	text = strings.TrimSpace(text)
 	length, err := time.ParseDuration(daysAsHours(text))
 	if err != nil {
 		return fmt.Errorf("%q is no length of time; write it with its unit, such as 90s, 10m, 12h or 2d", text)

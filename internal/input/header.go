@@ -51,7 +51,7 @@ func (r record) shown() Line { return Line{r.line, beginning(strings.Join(r.text
 
 func recordOf(line int, cells []string) record {
 	for i := range cells {
-		cells[i] = trimUnseen(cells[i])
+		cells[i] = Plain(cells[i])
 	}
 	for len(cells) > 0 && cells[len(cells)-1] == "" {
 		cells = cells[:len(cells)-1]

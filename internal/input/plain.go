@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/url"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -13,59 +14,65 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// quotePairs are the quotes that stand around values, also those of word processors.
-var quotePairs = []string{`""`, "''", "“”", "„“", "‘’"}
-
-// Plain is a value without white space and one pair of quotes around it. Docker keeps the quotes of a file of variables, and
-// the last value of each line from Windows ends with \r. Passwords may contain all of these: read them with [Secret].
+// Plain is a value without white space and invisible characters around it, such as the \r of a line from Windows.
 func Plain(text string) string {
-	text = trimUnseen(text)
-	for _, pair := range quotePairs {
-		open, end := string([]rune(pair)[:1]), string([]rune(pair)[1:])
-		if inner, ok := strings.CutPrefix(text, open); ok && strings.HasSuffix(inner, end) {
-			return trimUnseen(strings.TrimSuffix(inner, end))
-		}
-	}
-	return text
+	return strings.TrimFunc(text, func(r rune) bool { return unicode.IsSpace(r) || unicode.In(r, unicode.Cc, unicode.Cf) })
 }
 
-func trimUnseen(text string) string {
-	return strings.TrimFunc(text, func(r rune) bool { return unicode.IsSpace(r) || unicode.IsControl(r) || unicode.Is(unicode.Cf, r) })
-}
-
-// Path is [Plain] for the name of a file or directory. If the unchanged text names an existing one, it stays: releases up to
-// 0.2 created data directories with quotes in their names.
+// Path is [Plain] for the name of a file or directory. The name of an existing one stays as it is, so that a server finds
+// its data.
 func Path(text string) string {
-	if _, err := os.Lstat(text); err == nil {
+	if exists(text) {
 		return text
 	}
 	return Plain(text)
 }
 
+func exists(path string) bool {
+	_, err := os.Lstat(path)
+	return err == nil
+}
+
 // Variable is the environment variable of a name, as [Path] reads it.
 func Variable(name string) string { return Path(os.Getenv(name)) }
 
+var inQuotes = regexp.MustCompile(`^["'“„‘].*["'”“’]$`)
+
+// CheckPlain refuses a value with a control character, or with the quotes that Docker keeps in a file of variables. A server
+// would create a new directory of that name. The error leaves out the value, which may be a token.
+func CheckPlain(text string) error {
+	value := Plain(text)
+	switch control := strings.IndexFunc(value, unicode.IsControl); {
+	case exists(text):
+	case strings.Contains(value, keyLabel+"-"):
+		return ErrKeyAsPath
+	case inQuotes.MatchString(value):
+		return errors.New("the quotes around the value would become part of it; write it without them, as in NAME=value")
+	case control >= 0:
+		return fmt.Errorf("the value has a %q in it; type it again", value[control])
+	}
+	return nil
+}
+
 // SetVariable gives a flag the value of an environment variable.
 func SetVariable(f *pflag.FlagSet, flag *pflag.Flag, value string) error {
-	if l, ok := flag.Value.(*listFlag); ok && !l.names { // in a list of names, quotes are for those with a comma
-		value = Plain(value)
+	if flag.Annotations[ofNames] == nil { // in a list of names, quotes are for those with a comma
+		if err := CheckPlain(value); err != nil {
+			return err
+		}
 	}
 	return f.Set(flag.Name, value)
 }
 
-// PlainFlags applies [Path] to the values of all text flags that were set, except the chosen names of people and things. It
-// refuses control characters.
+// PlainFlags applies [CheckPlain] and [Path] to the values of all text flags that were set, except the chosen names of
+// people and things.
 func PlainFlags(f *pflag.FlagSet, chosen ...string) error {
 	var faults []error
 	plain := func(name, text string) string {
-		if _, err := os.Lstat(text); err == nil {
-			return text
+		if err := CheckPlain(text); err != nil {
+			faults = append(faults, fmt.Errorf("--%s: %w", name, err))
 		}
-		text = Plain(text)
-		if i := strings.IndexFunc(text, unicode.IsControl); i >= 0 {
-			faults = append(faults, fmt.Errorf("--%s %q: no value has a %q in it; type it again", name, text, text[i]))
-		}
-		return text
+		return Path(text)
 	}
 	f.VisitAll(func(flag *pflag.Flag) {
 		list, isList := flag.Value.(pflag.SliceValue)

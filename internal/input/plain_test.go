@@ -12,47 +12,40 @@ import (
 	"muster/internal/input"
 )
 
-func TestPlain(t *testing.T) {
+func TestPlainValues(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for text, want := range map[string]string{
-		"/var/lib/muster":                     "/var/lib/muster",
-		`"/var/lib/muster"`:                   "/var/lib/muster",
-		"'/var/lib/muster'":                   "/var/lib/muster",
-		"“/var/lib/muster”":                   "/var/lib/muster",
-		"/var/lib/muster\r":                   "/var/lib/muster",
-		"\"/var/lib/muster\"\r\n":             "/var/lib/muster",
-		" \u00a0/var/lib/muster \t":           "/var/lib/muster",
-		"\ufeff/var/lib/muster\u200b":         "/var/lib/muster",
-		`/var/lib/John "Jack" Doe`:            `/var/lib/John "Jack" Doe`,
-		`"a" and "b`:                          `"a" and "b`,
-		`"`:                                   `"`,
-		`""`:                                  "",
-		"":                                    "",
-		`C:\Program Files\muster\data` + "\r": `C:\Program Files\muster\data`,
+		"/var/lib/muster": "/var/lib/muster", " \u00a0/var/lib/muster \t\r": "/var/lib/muster",
+		`/var/lib/John "Jack"`: `/var/lib/John "Jack"`, `"`: `"`, "": "", "\ufeffa\u200cb\u200b": "a\u200cb",
 	} {
-		if got := input.Plain(text); got != want {
-			t.Errorf("%q: %q, want %q", text, got, want)
-		}
-		if got := input.Path(text); got != want {
-			t.Errorf("%q as a path: %q, want %q", text, got, want)
+		if got, err := input.Path(text), input.CheckPlain(text); got != want || err != nil {
+			t.Errorf("%q: got %q, %v; want %q", text, got, err, want)
 		}
 	}
-	if err := os.Mkdir(`"data"`, 0o700); err != nil {
-		t.Fatal(err)
+	for text, want := range map[string]string{
+		`"data"`: "quotes", "'data'": "quotes", "“data”": "quotes", "\"data\"\r": "quotes", `""`: "quotes",
+		"da\rta":                          `'\r'`,
+		"-----BEGIN PRIVATE KEY-----\nAA": "save it in a file",
+	} {
+		if err := input.CheckPlain(text); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: got %v, want an error with %s", text, err, want)
+		}
 	}
-	if got := input.Path(`"data"`); got != `"data"` {
-		t.Errorf("a directory that has quotes in its name becomes %q", got)
+	for _, name := range []string{`"data"`, "data\r"} {
+		if err := os.Mkdir(name, 0o700); err != nil {
+			t.Fatal(err)
+		}
+		if got, err := input.Path(name), input.CheckPlain(name); got != name || err != nil {
+			t.Errorf("the existing directory %q: got %q, %v", name, got, err)
+		}
 	}
 }
 
-// Each kind of flag takes a value from the environment in every form in which people and programs write it.
+// Each kind of flag takes a value from the environment with white space around it.
 func TestVariables(t *testing.T) {
 	for name, form := range map[string]func(string) string{
 		"as it is":           func(s string) string { return s },
-		"quotes":             func(s string) string { return `"` + s + `"` },
-		"single quotes":      func(s string) string { return "'" + s + "'" },
 		"Windows' line ends": func(s string) string { return s + "\r" },
-		"both":               func(s string) string { return `"` + s + "\"\r\n" },
 		"blanks":             func(s string) string { return "  " + s + "\t" },
 	} {
 		f := pflag.NewFlagSet("", pflag.ContinueOnError)
@@ -91,7 +84,7 @@ func TestRefusedValues(t *testing.T) {
 	if err := f.Set("data", "/var\r/lib"); err != nil {
 		t.Fatal(err)
 	}
-	if err := input.PlainFlags(f); err == nil || !strings.Contains(err.Error(), `--data "/var\r/lib": no value has a '\r'`) {
+	if err := input.PlainFlags(f); err == nil || !strings.Contains(err.Error(), `--data: the value has a '\r'`) {
 		t.Errorf("a line end within a value: %v", err)
 	}
 }

@@ -85,7 +85,7 @@ func TestClearNoClone(t *testing.T) {
 	fails(t, true, "name one device", "device", "clear-clone", "--all=false", "--url", s.URL, "--token", "t")
 }
 
-// A token from a file or a secret store has a line end behind it, and one from a file of variables has quotes.
+// A token from a file or a secret store has a line end behind it.
 func TestTokenWithLineEnd(t *testing.T) {
 	var got []string
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -93,8 +93,8 @@ func TestTokenWithLineEnd(t *testing.T) {
 		http.NotFound(w, r)
 	}))
 	defer s.Close()
-	t.Setenv("MUSTER_URL", `"`+s.URL+"\"\r")
-	for _, token := range []string{"secret", "secret\n", "secret\r\n", `"secret"`, " secret "} {
+	t.Setenv("MUSTER_URL", s.URL+"\r")
+	for _, token := range []string{"secret", "secret\n", "secret\r\n", "\ufeffsecret", " secret "} {
 		t.Setenv("MUSTER_TOKEN", token)
 		fails(t, false, "404 Not Found", "status")
 		t.Setenv("MUSTER_TOKEN", "")
@@ -105,5 +105,5 @@ func TestTokenWithLineEnd(t *testing.T) {
 			t.Errorf("the server gets %q", token)
 		}
 	}
-	fails(t, true, "the token has a '\\n' in it", "status", "--token", "sec\nret")
+	fails(t, true, "the token has a ' ' in it", "status", "--token", "sec ret")
 }

@@ -31,13 +31,13 @@ func configured(t *testing.T, args ...string) (c serveConfig, err error) {
 	return c, c.complete(flags)
 }
 
-// A setting means the same wherever it comes from, with what Docker, Windows and web pages put around it.
+// A setting means the same wherever it comes from, with what Windows and web pages put around it.
 func TestForms(t *testing.T) {
 	t.Chdir(t.TempDir())
 	data := filepath.Join(t.TempDir(), "data")
 	forms := map[string]func(string) string{
-		"as it is": func(s string) string { return s }, "quotes": func(s string) string { return `"` + s + `"` },
-		"a file from Windows": func(s string) string { return s + "\r" }, "both": func(s string) string { return "'" + s + "'\r" },
+		"as it is":            func(s string) string { return s },
+		"a file from Windows": func(s string) string { return s + "\r" },
 	}
 	check := func(t *testing.T, c serveConfig, err error) {
 		t.Helper()
@@ -67,6 +67,21 @@ func TestForms(t *testing.T) {
 			}
 			c, err = configured(t)
 			check(t, c, err)
+		})
+	}
+}
+
+// Docker keeps the quotes in a file of variables. They must not become part of a name.
+func TestQuotedVariablesAreRefused(t *testing.T) {
+	for name, value := range map[string]string{
+		"MUSTER_BACKUP_DIR": `"/backups"`, "MUSTER_IDLE_TIME": `'10m'`, "MUSTER_ADMIN_HOST": `"a.example,b.example"`,
+		"MUSTER_LICENSE_FILE": `'/licenses'`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Setenv(name, value)
+			if _, err := configured(t); err == nil || !strings.Contains(err.Error(), "write it without them") {
+				t.Errorf("got %v, want the advice to remove the quotes", err)
+			}
 		})
 	}
 }
@@ -115,7 +130,7 @@ func TestKeyInASettingIsNotPrinted(t *testing.T) {
 	for _, arg := range []string{"--admin-key=" + key, "--loops=" + key, key} {
 		var out strings.Builder
 		Run(t.Context(), []string{"serve", "--data", t.TempDir(), arg}, &out, &out)
-		if strings.Contains(out.String(), "c2VjcmV0") || !strings.Contains(out.String(), "not shown") {
+		if strings.Contains(out.String(), "c2VjcmV0") || !strings.Contains(out.String(), "save it in a file") {
 			t.Errorf("it prints %s", &out)
 		}
 	}
