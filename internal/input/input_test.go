@@ -123,9 +123,9 @@ func TestValues(t *testing.T) {
 		{domain, "Müller.example", "xn--mller-kva.example"}, {domain, "*.müller.example", "*.xn--mller-kva.example"}, {domain, "example.com", "example.com"}, {domain, "a b.example", "a b.example"},
 		{list, "a,b", []string{"a", "b"}}, {list, "", []string(nil)}, {list, "a.example.com, b.example.com", []string{"a.example.com", "b.example.com"}},
 		{list, `"a,b", c`, []string{"a,b", "c"}}, {list, "a, b\r\nc\n", []string{"a", "b", "c"}}, {list, `a,"b`, nil}, {names, "Sales, EMEA", []string{"Sales, EMEA"}}, {names, "Sales,EMEA", []string{"Sales", "EMEA"}},
-		{names, `"a,b",c`, []string{"a,b", "c"}}, {names, "cn=admins,dc=example", []string{"cn=admins,dc=example"}},
-		{names, `CN=Sales\, EMEA,OU=Groups,DC=x`, []string{`CN=Sales\, EMEA,OU=Groups,DC=x`}}, {names, `Sales\,EMEA,Admins`, []string{"Sales,EMEA", "Admins"}},
-		{names, "cn=a,ou=b,dc=x,dc=y,Admins,cn=c,dc=x", []string{"cn=a,ou=b,dc=x,dc=y", "Admins", "cn=c,dc=x"}}, {names, "team=a,team=b", []string{"team=a", "team=b"}}, {names, "cn=a,cn=b", []string{"cn=a", "cn=b"}},
+		{names, `"a,b",c`, []string{"a,b", "c"}}, {names, "cn=admins,dc=example", nil},
+		{names, `"CN=Sales\, EMEA,OU=Groups,DC=x"`, []string{`CN=Sales\, EMEA,OU=Groups,DC=x`}}, {names, `Sales\,EMEA,Admins`, nil},
+		{names, `"Admins",cn=c,O=x`, nil}, {names, "team=a,team=b", []string{"team=a", "team=b"}}, {names, "cn=a,cn=b", []string{"cn=a", "cn=b"}},
 		{names, `"cn=a,dc=x","dc=y"`, []string{"cn=a,dc=x", "dc=y"}}, {names, "CN=a, OU=b, DC=x", []string{"CN=a, OU=b, DC=x"}}, {names, `CORP\admins,CORP\sales`, []string{`CORP\admins`, `CORP\sales`}}, {names, "", []string(nil)},
 	} {
 		got, err := c.read(c.text)

@@ -27,29 +27,10 @@ func Whole(text string) (uint64, error) {
 		}, digits)
 	}
 	n, err := strconv.ParseUint(digits, 10, 63)
-	if bytes := inBytes(digits); err != nil && bytes > 0 {
-		return 0, fmt.Errorf("%q is not a whole number; write digits alone: %d", text, bytes)
-	} else if err != nil {
+	if err != nil {
 		return 0, fmt.Errorf("%q is not a whole number; write digits alone, such as 1000", text)
 	}
 	return n, nil
-}
-
-// inBytes is a size with a unit, such as 2 GB or 512MiB; 0 for another text.
-func inBytes(text string) (n uint64) {
-	for i, unit := range []string{"KB", "MB", "GB", "TB"} {
-		binary := unit[:1] + "IB"
-		for name, base := range map[string]uint64{unit: 1000, binary: 1024} {
-			if digits, ok := strings.CutSuffix(strings.ToUpper(text), name); ok {
-				n, _ = strconv.ParseUint(strings.TrimSpace(digits), 10, 20)
-				for range i + 1 {
-					n *= base
-				}
-				return n
-			}
-		}
-	}
-	return 0
 }
 
 // WholeUpTo is [Whole] with a limit.
@@ -80,50 +61,25 @@ func List(text string) ([]string, error) {
 	return values, nil
 }
 
-// ListOfNames is [List] for names that people have chosen, which may have commas. Some need no
-// quotes: a comma before a blank belongs to the name, as in "Sales, EMEA", and so does one behind a
-// backslash. An LDAP name is one value: cn=admins,dc=example.
+// ListOfNames is [List] for names that people have chosen, which may have commas. A comma before a blank belongs to the
+// name: "Sales, EMEA" loses its quotes in a shell and in YAML. An LDAP name without quotes is refused, since its parts
+// could be the names of other groups.
 func ListOfNames(text string) ([]string, error) {
-	const blank, escaped = "\x00", "\x01" // stand for commas that do not part
-	names, err := List(strings.NewReplacer(", ", blank, `\,`, escaped).Replace(text))
-	if !strings.Contains(text, `"`) {
-		names = joinLDAP(names)
+	if ldapComma.MatchString(quotedValue.ReplaceAllString(text, `""`)) {
+		return nil, fmt.Errorf(`%q has a comma that may be part of a name; put each name in double quotes, `+
+			`in a shell or YAML as '"cn=admins,dc=example"'`, text)
 	}
-	for i, name := range names {
-		comma := ","
-		if ldapPart.MatchString(name) {
-			comma = `\,` // LDAP writes it so
-		}
-		names[i] = strings.NewReplacer(blank, ", ", escaped, comma).Replace(name)
+	names, err := List(strings.ReplaceAll(text, ", ", "\x00"))
+	for i := range names {
+		names[i] = strings.ReplaceAll(names[i], "\x00", ", ")
 	}
 	return names, err
 }
 
 var (
-	ldapPart = regexp.MustCompile(`(?i)^(cn|ou|uid|l|st|street|dc|o|c)=`)
-	ldapRoot = regexp.MustCompile(`(?i)^(dc|o|c)=`) // what LDAP names end with
+	quotedValue = regexp.MustCompile(`"[^"]*"`)
+	ldapComma   = regexp.MustCompile(`(?i)\\,|,(ou|dc|o|c)=`)
 )
-
-// joinLDAP puts LDAP names together that were parted at their commas. Only a name that ends at the
-// root of a directory is certainly one.
-func joinLDAP(parts []string) (names []string) {
-	for first := 0; first < len(parts); {
-		end := first
-		for end < len(parts) && ldapPart.MatchString(parts[end]) && !ldapRoot.MatchString(parts[end]) {
-			end++
-		}
-		root := end
-		for end < len(parts) && ldapRoot.MatchString(parts[end]) {
-			end++
-		}
-		if end == root {
-			end = first + 1
-		}
-		names = append(names, strings.Join(parts[first:end], ","))
-		first = end
-	}
-	return names
-}
 
 // Domain is a domain in the form that browsers send: in lower case, and letters beyond ASCII
 // in Punycode. What is no domain stays as it is, for its reader to refuse.
