@@ -1,7 +1,6 @@
 package input
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -9,7 +8,6 @@ import (
 	"os"
 	"os/signal"
 	"syscall"
-	"unicode/utf8"
 
 	"golang.org/x/term"
 )
@@ -43,40 +41,22 @@ func AskSecret(in io.Reader, out io.Writer, prompt string) (secret string, err e
 	return secret, err
 }
 
-// Keys of a terminal in raw mode.
-const (
-	ctrlC     = 0x03
-	ctrlD     = 0x04
-	ctrlU     = 0x15
-	ctrlW     = 0x17
-	backspace = 0x7f
-)
-
-// typedLine reads keys up to Enter, and edits the line as a terminal does.
+// typedLine reads keys up to Enter. Package term reports Ctrl-C and Ctrl-D as the end of the input.
 func typedLine(in io.Reader) (string, error) {
-	var line []byte
-	for key := make([]byte, 1); len(line) <= secretLineMax; {
-		if _, err := io.ReadFull(in, key); err != nil {
-			return "", err
-		}
-		switch key[0] {
-		case '\r', '\n':
-			return string(line), nil
-		case ctrlC, ctrlD:
-			return "", ErrInterrupted
-		case backspace, '\b':
-			_, size := utf8.DecodeLastRune(line)
-			line = line[:len(line)-size]
-		case ctrlW:
-			line = line[:bytes.LastIndexByte(bytes.TrimRight(line, " "), ' ')+1]
-		case ctrlU:
-			line = line[:0]
-		default:
-			line = append(line, key[0])
-		}
+	line, err := term.NewTerminal(keyboard{in, io.Discard}, "").ReadPassword("")
+	if errors.Is(err, io.EOF) {
+		return "", ErrInterrupted
 	}
-	return "", errors.New("the line is too long for a password")
+	return line, err
 }
+
+type keyboard struct {
+	keys io.Reader
+	io.Writer
+}
+
+// Read reads one byte, so that a second pasted line stays in the terminal for the next question.
+func (k keyboard) Read(p []byte) (int, error) { return k.keys.Read(p[:1]) }
 
 // Interruptible returns a reader whose wait ends with [ErrInterrupted] at Ctrl-C, if r is a terminal. A program that
 // catches the signal would otherwise wait on. After that error, read no more from r.

@@ -3,6 +3,7 @@ package input
 import (
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/signal"
 	"syscall"
@@ -26,7 +27,7 @@ func (act atPrompt) Write(p []byte) (int, error) {
 func TestAskSecretAtATerminal(t *testing.T) {
 	const terminate = "" // no key, but a signal
 	for keys, want := range map[string]string{
-		"grün\r": "grün", "grüü\x7fn\r": "grün", "x\x15a b c \x17d\r": "a b d", "\x7fa\tb\r": "a\tb",
+		"grün\r": "grün", "grüü\x7fn\r": "grün", "x\x15a b c \x17d\r": "a b d", "\x7fac\x1b[Db\r": "abc",
 		"half\x03": "", "\x04": "", terminate: "",
 	} {
 		keyboard, terminal := proof.Terminal(t)
@@ -41,6 +42,16 @@ func TestAskSecretAtATerminal(t *testing.T) {
 		}
 		if after, err := unix.IoctlGetTermios(int(terminal.Fd()), unix.TCGETS); err != nil || *after != *before {
 			t.Errorf("%q: the terminal is %+v, %v, and was %+v", keys, after, err, before)
+		}
+	}
+}
+
+func TestTwoPastedSecrets(t *testing.T) {
+	keyboard, terminal := proof.Terminal(t)
+	fmt.Fprint(keyboard, "first\nsecond\n")
+	for _, want := range []string{"first", "second"} {
+		if got, err := AskSecret(terminal, io.Discard, ""); got != want || err != nil {
+			t.Fatalf("got %q, %v; want %q", got, err, want)
 		}
 	}
 }
