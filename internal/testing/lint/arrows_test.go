@@ -205,6 +205,7 @@ var libraryImporters = map[string][]string{
 	"github.com/google/go-tpm":            {"internal/machine/tpm"},
 	"go.etcd.io/raft/v3":                  {"storage/cluster"},
 	"golang.org/x/mod":                    {"license/ledger", "license/issue"},
+	"github.com/coreos/go-systemd/v22":    {"internal/systemd"},
 	// internal/input reads the files that users supply; license/issue walks its YAML, and bench has a
 	// file format of its own.
 	"encoding/csv":       {"internal/input", "internal/web", "admin"},
