@@ -4,7 +4,7 @@
 //
 //   - [File] and [All] read up to a limit, and refuse what is longer.
 //   - [Text] decodes a text, and [Secret] a password.
-//   - [Whole], [Day] and [List] read values of forms and flags.
+//   - [Whole], [Day], [Duration] and [List] read values of forms and flags.
 //   - [ReadTable] reads CSV with any separator, and finds its header and the meaning of its columns.
 //   - [PEM] and [Certificates] find certificates and private keys.
 //   - [Settings] reads a YAML file of settings.

@@ -7,7 +7,6 @@ import (
 	"io"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -102,22 +101,11 @@ type durationFlag struct{ pflag.Value }
 
 // Set implements [pflag.Value]. A text that can't be read leaves the value as it is.
 func (d *durationFlag) Set(text string) error {
-	text = strings.TrimSpace(text)
-	length, err := time.ParseDuration(daysAsHours(text))
+	length, err := Duration(text)
 	if err != nil {
-		return fmt.Errorf("%q is no length of time; write it with its unit, such as 90s, 10m, 12h or 2d", text)
+		return err
 	}
 	return d.Value.Set(length.String())
-}
-
-// daysAsHours rewrites whole days at the start of a duration, since package time has no unit for them.
-func daysAsHours(text string) string {
-	digits, rest, found := strings.Cut(text, "d")
-	days, err := strconv.ParseUint(digits, 10, 32)
-	if !found || err != nil {
-		return text
-	}
-	return fmt.Sprintf("%dh%s", 24*days, rest)
 }
 
 type listFlag struct {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"golang.org/x/net/idna"
 )
@@ -40,6 +41,20 @@ func WholeUpTo(text string, max uint64) (uint64, error) {
 		err = fmt.Errorf("%d is too large; at most %d is possible", n, max)
 	}
 	return n, err
+}
+
+// Duration reads a length of time as package time does, and also whole days at its start: 2d, 1d12h.
+func Duration(text string) (time.Duration, error) {
+	inHours := Plain(text)
+	digits, rest, found := strings.Cut(inHours, "d")
+	if days, err := strconv.ParseUint(digits, 10, 32); found && err == nil {
+		inHours = fmt.Sprintf("%dh%s", 24*days, rest)
+	}
+	length, err := time.ParseDuration(inHours)
+	if err != nil {
+		return 0, fmt.Errorf("%q is no length of time; write it with its unit, such as 90s, 10m, 12h or 2d", text)
+	}
+	return length, nil
 }
 
 // List reads values from one text, with commas or line ends between them. A value that contains a

@@ -16,6 +16,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"muster/internal/input"
 	"muster/internal/words"
 )
 
@@ -186,23 +187,16 @@ func WriteText(w http.ResponseWriter, status int, text []byte) error {
 	return nil
 }
 
-// units of a duration as people write it, in the letters of license files.
-var units = map[byte]time.Duration{'s': time.Second, 'm': time.Minute, 'h': time.Hour, 'd': 24 * time.Hour}
-
 // DurationMax is the longest duration that ParseDuration takes. It keeps the sum of a time and a duration far from overflow.
 const DurationMax = 100 * 365 * 24 * time.Hour
 
-// ParseDuration reads a duration in the form of license files: a whole number
-// and one of d, h, m, s, such as 90d; at most 100 years.
+// ParseDuration is [input.Duration] for the API, which counts whole seconds from 0 to [DurationMax].
 func ParseDuration(s string) (time.Duration, error) {
-	if s != "" {
-		unit, ok := units[s[len(s)-1]]
-		n, err := strconv.ParseUint(s[:len(s)-1], 10, 32)
-		if ok && err == nil && n <= uint64(DurationMax/unit) {
-			return time.Duration(n) * unit, nil
-		}
+	d, err := input.Duration(s)
+	if err == nil && (d < 0 || d > DurationMax || d%time.Second != 0) {
+		return 0, fmt.Errorf("duration %q: expected whole seconds, at most 100 years, such as 90s or 90d", s)
 	}
-	return 0, fmt.Errorf("duration %q: expected a whole number and d, h, m or s, such as 90d, at most 100 years", s)
+	return d, err
 }
 
 // Flag reads a parameter that is true or false; a missing one is false.

@@ -295,7 +295,7 @@ func (a *connection) clusterWaitCommand() *cobra.Command {
 	return a.command("wait DURATION|forever", "Set how long a main waits for its standby before it continues alone", cobra.ExactArgs(1), func(s *session, args []string) error {
 		wait := admin.Wait{}
 		if args[0] != "forever" {
-			d, err := time.ParseDuration(args[0])
+			d, err := input.Duration(args[0])
 			if err != nil || d < time.Second {
 				return remote.Usage("%q is not how long to wait: expected 1s or more, such as 10s or 2m, or forever", args[0])
 			}
