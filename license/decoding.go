@@ -79,7 +79,12 @@ func visible(line string) string {
 var reference = regexp.MustCompile(`&#?[0-9A-Za-z]+;`)
 
 // unescape undoes one level of escapes for HTML.
-func unescape(text string) string { return reference.ReplaceAllStringFunc(text, html.UnescapeString) }
+func unescape(text string) string {
+	if !reference.MatchString(text) { // which saves two copies of a large file
+		return text
+	}
+	return reference.ReplaceAllStringFunc(text, html.UnescapeString)
+}
 
 // quotedEnd is a base64 value that ends as quoted-printable writes it, before the end of its line or the next field. A
 // signature, a root, a salt or a key ends with "=".
@@ -109,8 +114,10 @@ func decodeQuotedPrintable(text string) (string, error) {
 	}
 	text = strings.ReplaceAll(out.String(), droppedLine, "=00")
 	in := bufio.NewReaderSize(strings.NewReader(text), len(text)) // a line has to fit the buffer
-	decoded, err := io.ReadAll(quotedprintable.NewReader(in))
-	return unixLines(string(decoded)), err
+	var decoded strings.Builder
+	decoded.Grow(len(text))
+	_, err := io.Copy(&decoded, quotedprintable.NewReader(in))
+	return unixLines(decoded.String()), err
 }
 
 // base64Length is how long a value becomes that is one word and can't be broken at a space. With a "=" it is whole before.
