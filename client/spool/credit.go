@@ -83,7 +83,7 @@ func (s *Spool) creditUsedUp() bool {
 }
 
 // lookAside looks what is set aside of an item for all processes. [Spool.Valid] rests on it, so it takes no lock: others
-// may be writing to their disk, and processes of earlier versions hold the lock while they talk to the server.
+// may be writing to their disk.
 func (s *Spool) lookAside(item uint32) aside {
 	o, found := s.here(), aside{item: item}
 	locked, unread := uint64(0), error(nil)

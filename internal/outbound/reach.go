@@ -172,7 +172,7 @@ func (t *Trust) Check() error {
 	return nil
 }
 
-// checkCA keeps the certificates alone, as plain PEM: older nodes read no other form, and a private key that was
+// checkCA keeps the certificates alone, as plain PEM. A private key that was
 // pasted with them must not be stored and shown.
 func (t *Trust) checkCA() error {
 	text, err := input.CertificatesPEM([]byte(t.CA))

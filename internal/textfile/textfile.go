@@ -19,8 +19,7 @@ var ErrEncoding = errors.New("save the file as UTF-8")
 // Decode returns the text of a file without its byte order mark. Other encodings are ambiguous and cause an error.
 // The text then has their bytes unchanged, for callers that look for content with a signature or a checksum.
 func Decode(data []byte) (string, error) {
-	decoded, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), data)
-	text := string(decoded)
+	text, _, err := transform.String(unicode.BOMOverride(transform.Nop), string(data))
 	if err != nil || strings.Contains(text, "\x00") {
 		return text, fmt.Errorf("this is no text, or it is UTF-16 without a byte order mark; %w", ErrEncoding)
 	}

@@ -255,7 +255,7 @@ func cookieSuffix(r *http.Request) string {
 }
 
 // plainCookies renames the cookies of this server to their plain names. If a request has both names, that of CookieName
-// counts. The other one comes from an API client, a release up to 0.2, or the time before the server joined a cluster.
+// counts. The other one comes from an API client or the time before the server joined a cluster.
 func (g *Guard) plainCookies(r *http.Request) *http.Request {
 	if g.SharedCookies {
 		r = r.WithContext(ShareCookies(r.Context()))
