@@ -58,6 +58,9 @@ var (
 
 // Recipients returns the addresses in a line from a mail program, without their display names. It returns nil for any
 // other text, and if it is unclear which part is a name. A pattern such as "*<*@example.com>" is no recipient.
+//
+// Package net/mail would not do: stored allow lists admit users by this reading of their names, such as
+// "corp\anna <anna@example.com>", which that package refuses.
 func Recipients(text string) (addresses []string) {
 	if !strings.ContainsAny(text, "<>") || !bracketedAddress.MatchString(text) {
 		return nil
