@@ -1,6 +1,6 @@
 // A folder that is deleted under running programs, against a real server.
 
-import { existsSync, mkdtempSync, renameSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, renameSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test, vi } from "vitest";
 import { type Client, type MusterError, open, type Options } from "../src/node.js";
