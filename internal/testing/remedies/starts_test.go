@@ -116,6 +116,7 @@ var startRows = []row{{
 var startsElsewhere = map[string]string{
 	"start the version that wrote it":              "TestUpgradeAndBack",
 	"this data directory wakes on another machine": "TestProcedures",
+	"or newer on all nodes":                        "TestNoStartBesideAnOlderLeader",
 	"is a copy of its data directory":              "TestOnlyMembersTakePart",
 	"bound to the machine's TPM":                   "package storage; the remedy needs a machine with a TPM",
 }
