@@ -353,6 +353,11 @@ func (u *Usage) setUse(i *catalog.Item, use quota.Use) {
 	}
 }
 
+// Used is Charged, also for items with seats, whose answers leave that field out.
+func (u Usage) Used() uint64 {
+	return quota.Use{Counted: u.Uses, NotReported: u.NotReported, Rejected: u.Withdrawn}.Used()
+}
+
 // Share is a project's part of an item that serves other projects too [PRJ-7],
 // in the unit of the item's quota.
 type Share struct {

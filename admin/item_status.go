@@ -34,7 +34,7 @@ func (i *Item) facts() itemwords.Facts {
 		SetAside: i.Usage.SetAside, Surplus: i.Usage.Surplus, Fallback: i.Fallback,
 	}
 	if i.Way().Metered() {
-		f.Used = i.Usage.Charged
+		f.Used = i.Usage.Used()
 	}
 	if s := i.Supply; s != nil {
 		level := quota.Level{Used: s.Used, SetAside: s.SetAside, Quota: s.Quota, Limit: s.Limit}

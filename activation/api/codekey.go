@@ -81,8 +81,7 @@ func exchangeCode(r *http.Request, in Opening) (answer CodeKey, err error) {
 	return answer, withAddress(err, "; your license is at ", answer.Page)
 }
 
-// checkReplaced refuses a replaced code of a refunded license as refunded.
-// So its buyer learns the real reason [HOST-6].
+// checkReplaced refuses a replaced code of a refunded license as refunded, so its buyer learns the reason [HOST-6].
 func (x *apiRequest) checkReplaced(tx *store.Tx, typed, vendor string) error {
 	read, _ := code.Parse(typed) // a mistyped one finds nothing
 	row, found, err := sale.Records.One(tx, "id = (SELECT entitlement FROM replaced_codes WHERE hash = ?)", sale.CodeHash(read))

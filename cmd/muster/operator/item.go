@@ -163,7 +163,7 @@ func showItems(t *table, items []admin.Item) {
 	t.optional("CHARGE WAY", "PROJECTS", "PRODUCT", "USES", "HELD", "QUOTA")
 	t.row("ITEM", "STATE", "PRODUCT", "CHARGE WAY", "QUOTA", "USES", "HELD", "LAST DAY", "PROJECTS", "NOW")
 	for _, i := range items {
-		t.row(i.Name, i.State, i.Product, i.ChargeWay, i.Quota, i.Usage.Charged, i.Usage.Held, admin.LastDay(i.Expiry), few(i.Projects),
+		t.row(i.Name, i.State, i.Product, i.ChargeWay, i.Quota, i.Usage.Used(), i.Usage.Held, admin.LastDay(i.Expiry), few(i.Projects),
 			nowOf(&i))
 	}
 }
@@ -244,8 +244,8 @@ func showUse(t *table, i *admin.Item) {
 	t.row("quota", i.Quota)
 	t.row("limit", i.Usage.Limit)
 	t.row("uses", i.Usage.Uses)
-	if i.Usage.Charged != i.Usage.Uses {
-		t.row("used of the quota", i.Usage.Charged)
+	if i.Usage.Used() != i.Usage.Uses {
+		t.row("used of the quota", i.Usage.Used())
 	}
 	if !i.Usage.NextPeriod.IsZero() {
 		t.row("quota starts again", admin.FirstDay(i.Usage.NextPeriod))

@@ -98,7 +98,7 @@ func (r *rehearsal) full(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := r.revise(ctx, terms{"Quota": strconv.FormatUint(item.Usage.Charged, 10)}); err != nil {
+	if err := r.revise(ctx, terms{"Quota": strconv.FormatUint(item.Usage.Used(), 10)}); err != nil {
 		return err
 	}
 	r.expect("full: the quota is used up.", "stop, and say so")
@@ -160,7 +160,7 @@ func (r *rehearsal) status(ctx context.Context) error {
 		return err
 	}
 	if u := item.Usage; r.terms.way.Metered() {
-		r.say("status: %s, %d of %d uses", item.State, u.Charged, item.Quota)
+		r.say("status: %s, %d of %d uses", item.State, u.Used(), item.Quota)
 	} else {
 		r.say("status: %s, %d of %d seats held, %d waiting, %d uses", item.State, u.Held, item.Quota, u.Waiting, u.Uses)
 	}
