@@ -92,7 +92,7 @@ func (v view) problems() (list []string) {
 	if v.over != nil && v.over != diverged {
 		return []string{v.over.String()}
 	}
-	list = v.forks()
+	list = append(v.forks(), v.oldNodes()...)
 	switch {
 	case v.Leader == "" && v.isPair() && len(list) > 0:
 		return list
@@ -120,9 +120,7 @@ func (v view) problems() (list []string) {
 			say("%s can't connect to node %s at %s: open that port. Until then it takes part over connections of its own, and can't be sent the whole state if it falls far behind", words.Joined(from, "and"), n.Name, n.Address)
 		}
 		switch {
-		case len(v.infos) > 0 && v.infos[i].tooOld():
-			say("node %s %s. It takes no part until you upgrade it", n.Name, v.infos[i].tooOldText())
-		case n.Connected, n.Role == admin.NodeDiverged:
+		case n.Connected, n.Role == admin.NodeDiverged, len(v.infos) > 0 && v.infos[i].tooOld():
 		case !n.Reachable && v.Leader == "":
 			say("node %s at %s does not answer: start it, or check the network. If so many nodes are lost for good that no majority is left, \"muster cluster recover\" lets one node continue without them", n.Name, n.Address)
 		case !n.Reachable:
@@ -185,6 +183,16 @@ func (v view) forks() (list []string) {
 			list = append(list, fmt.Sprintf("the former node at %s still runs, and does not give way, as after a "+
 				"restore from a backup: it may serve devices and count apart. Stop it, empty its data directory, "+
 				"and join it again. Uses that only it has counted are then lost", address))
+		}
+	}
+	return list
+}
+
+// oldNodes names the nodes that are too old for this one.
+func (v view) oldNodes() (list []string) {
+	for i, info := range v.infos {
+		if info.tooOld() {
+			list = append(list, fmt.Sprintf("node %s %s. It takes no part until you upgrade it", v.Nodes[i].Name, info.tooOldText()))
 		}
 	}
 	return list

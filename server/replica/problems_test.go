@@ -87,3 +87,13 @@ func TestSurvives(t *testing.T) {
 		}
 	}
 }
+
+// A main waits for a standby that is too old. That standby runs, so a promotion would be the wrong advice. [HA-13]
+func TestOldStandbyIsToBeUpgraded(t *testing.T) {
+	v := viewOf(2)
+	v.Leader, v.members.Nodes[1].Kind, v.Nodes[1].Reachable = "", cluster.Standby, false
+	v.infos = []nodeInfo{{}, {Version: "1.2.0", Level: 7}}
+	if got := strings.Join(v.problems(), "\n"); !strings.Contains(got, "until you upgrade it") || strings.Contains(got, "promote") {
+		t.Errorf("got %q, want the advice to upgrade", got)
+	}
+}
