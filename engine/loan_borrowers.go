@@ -60,8 +60,9 @@ func (c *Core) noteBorrower(d *Decision, item, stream uint32) {
 	if use, _ := useOf(list, stream); use == next.use || len(list) == 0 && d.Request.CheckIn.BorrowUntil == 0 {
 		return
 	}
+	oneUse := d.Request.CheckIn.Terms&protocol.TermReasons == 0 // such a client ends all grants of a stream together
 	list = slices.DeleteFunc(list, func(b borrower) bool {
-		return b.stream == stream && (b == next || seats.marksUse(b.use, d.Request.CheckIn))
+		return b.stream == stream && (oneUse || b == next || seats.marksUse(b.use, d.Request.CheckIn))
 	})
 	list = slices.Insert(list, 0, next)
 	if len(list) > borrowersMax {

@@ -16,6 +16,7 @@ import (
 	"muster/admin"
 	"muster/admin/admintest"
 	"muster/engine"
+	"muster/internal/build"
 	"muster/protocol"
 )
 
@@ -56,7 +57,7 @@ func newServer(t *testing.T) *server {
 	s.restarted = time.Time{}
 	s.api = admin.New(admin.Config{
 		LicenseServer: s, Cluster: single{}, Remote: closed{}, ID: s.Identity.UUID(), Mode: s.Identity.Mode,
-		LocalToken: token, Log: slog.New(slog.DiscardHandler),
+		LocalToken: token, Version: build.Version(), Log: slog.New(slog.DiscardHandler),
 	}).Handler()
 	return s
 }

@@ -217,6 +217,7 @@ var writtenIn = map[string]string{
 	"no room for the next journal segment":         "storage/journal/open.go",
 	"the limit of open files is too low":           "server/openfiles.go",
 	"this data directory wakes on another machine": "server/server.go",
+	"or newer on all nodes":                        "server/replica/levels.go", // see TestNoStartBesideAnOlderLeader
 	"is a copy of its data directory":              "server/replica/copies.go", // see TestOnlyMembersTakePart
 }
 
