@@ -144,8 +144,8 @@ func (s *Spool) noteReports(ctx context.Context, before *license.Grant) {
 	if g == nil || g == before {
 		return
 	}
-	revised := before != nil && (g.Item != before.Item || g.Revision != before.Revision)
-	if !revised && !s.events.loss().lapsed {
+	changed := before != nil && (g.Item != before.Item || g.Revision != before.Revision || isBorrowed(g) != isBorrowed(before))
+	if !changed && !s.events.loss().lapsed {
 		return
 	}
 	s.share(ctx, before)

@@ -2,11 +2,17 @@ package spool_test
 
 import (
 	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+	"slices"
 	"sync"
 	"testing"
+	"time"
 
 	"muster/client"
 	"muster/client/spool"
+	"muster/internal/files"
 	"muster/protocol"
 )
 
@@ -96,4 +102,76 @@ func TestUsageLeftBeforeRelease(t *testing.T) {
 	if err := first.Send(t.Context()); err != nil {
 		t.Error(err)
 	}
+}
+
+// turnDisk calls a function before a process takes its turn to talk to the server.
+type turnDisk struct {
+	files.OS
+	beforeTurn func()
+}
+
+func (d turnDisk) Lock(path string) (io.Closer, error) {
+	if filepath.Base(path) == "turn" {
+		d.beforeTurn()
+	}
+	return d.OS.Lock(path)
+}
+
+// TestLoanReturnedAtSend: a program that sends hears that its loan is gone, and no error blames the operator. Without
+// a stream of its own it checks in for the report, which brings an ordinary seat. [SOLD-6]
+func TestLoanReturnedAtSend(t *testing.T) {
+	type kinds = []spool.EventKind
+	for _, c := range []struct {
+		returned  string
+		hasStream bool
+		want      kinds
+	}{
+		{"before the send", true, kinds{spool.Ended}},
+		{"before the send", false, kinds{spool.Ended, spool.Renewed}},
+		{"before its turn", true, kinds{spool.Ended}},
+		{"before its turn", false, kinds{spool.Renewed}},
+	} {
+		t.Run(fmt.Sprint(c.returned, ", stream: ", c.hasStream), func(t *testing.T) {
+			s, dir, sending := oneSeat(t), t.TempDir(), false
+			first := s.job(t, dir)
+			giveBack := sync.OnceFunc(func() { check(first.Release(t.Context())) })
+			second := s.open(t, dir, func(o *spool.StartOptions) {
+				o.Disk = turnDisk{beforeTurn: func() {
+					if sending {
+						giveBack()
+					}
+				}}
+			})
+			for range spool.FoldersMax - 2 { // so many take turns
+				s.open(t, dir)
+			}
+			if c.hasStream {
+				must(second.CheckIn(t.Context()))
+			}
+			must(first.Borrow(t.Context(), time.Now().Add(48*time.Hour)))
+			if !second.Valid() || !second.Borrowed() {
+				t.Fatalf("the second program has not taken over the loan: %+v", second.Grant())
+			}
+			check(second.Add("", 2))
+			takeEvents(second)
+
+			if c.returned == "before the send" {
+				giveBack()
+			}
+			sending = true
+			mustSend(t, second)
+			if got := takeEvents(second); !slices.Equal(got, c.want) || second.Borrowed() || second.Unsent() > 0 {
+				t.Errorf("the events are %v, want %v; borrowed: %v; unsent: %d", got, c.want, second.Borrowed(), second.Unsent())
+			}
+			s.wantFree(t, !second.Valid())
+		})
+	}
+}
+
+// takeEvents returns the kinds of the events that wait.
+func takeEvents(sp *spool.Spool) (kinds []spool.EventKind) {
+	for range len(sp.Events()) {
+		kinds = append(kinds, (<-sp.Events()).Kind)
+	}
+	return kinds
 }

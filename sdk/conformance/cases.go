@@ -88,6 +88,7 @@ var cases = []namedCase{
 	{"device license: a clock that was far ahead", third(aloneAhead)},
 	{"device license: processes that read the boot clock differently", third(aloneBootClocks)},
 	{"started: another program gives the seat or a loan back", fourth(secondWindow)},
+	{"started: a send just after another program has returned a loan", fourth(sendAfterReturn)},
 	{"started: a deleted directory", fourth(deletedDirectory)},
 	{"started: a deleted directory, with two programs or a credit", fourth(deletedUnderTwo)},
 	{"started: usage is sent at SIGTERM and Ctrl-C", fourth(endsBySignal)},

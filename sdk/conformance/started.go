@@ -70,6 +70,7 @@ func secondWindow(w *world) {
 		panic(cannot{errors.New("a directory has one process")})
 	}
 	options := w.oneSeat(field("Borrow", "14d"))
+	w.nextSlot() // a grant from the end of a slot is renewed within seconds, with an event
 	first, second := w.launched("d", options...), w.launched("d", options...)
 	other := w.device("other", options...)
 	other.do("open")
@@ -89,6 +90,25 @@ func secondWindow(w *world) {
 	second.do("add", "module", "", "count", 1)
 	second.do("send")
 	w.countedOf("cad", 3)
+}
+
+// sendAfterReturn: a program that sends before it has seen the return of a loan hears of its new grant. [SOLD-6]
+func sendAfterReturn(w *world) {
+	if w.sdk.processes == 1 {
+		panic(cannot{errors.New("a directory has one process")})
+	}
+	options := w.oneSeat(field("Borrow", "14d"))
+	w.nextSlot() // see secondWindow
+	first, second := w.launched("d", options...), w.launched("d", options...)
+	first.do("borrow", "until", time.Now().Add(week).Unix())
+	second.awaitBorrowed(true)
+	second.hears(renewed)
+	second.do("add", "module", "", "count", 2)
+	first.do("release")
+	second.do("send")
+	until("the event renewed comes", func() bool { return slices.Contains(second.heard(), renewed) })
+	second.answers("grant", "borrowed", 0)
+	w.countedOf("cad", 2)
 }
 
 // suspend: a program that wakes up without a grant checks in. One that waits for its seats queues again. [WAIT-1]
