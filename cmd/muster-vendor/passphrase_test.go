@@ -9,7 +9,9 @@ import (
 	"strings"
 	"testing"
 
+	"muster/activation/store"
 	"muster/internal/testing/saved"
+	"muster/internal/textfile"
 	"muster/license"
 	"muster/license/issue"
 )
@@ -40,6 +42,31 @@ func TestPassphraseOfExistingKey(t *testing.T) {
 		p := &program{stdin: strings.NewReader(file)}
 		if _, err := p.readKey(signing{keyFile: path, passphraseFile: "-"}); err != nil {
 			t.Errorf("%q: %v", file, err)
+		}
+	}
+}
+
+// A server takes a file in an unknown encoding only where a key shows whether its bytes are right.
+func TestPassphraseOfServer(t *testing.T) {
+	used := t.TempDir()
+	if err := os.WriteFile(filepath.Join(used, store.File), nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for name, c := range map[string]struct {
+		data, importKey, module string
+		want                    error
+	}{
+		"a new key":          {data: t.TempDir(), want: textfile.ErrEncoding},
+		"the PIN of a token": {data: used, module: "token.so", want: textfile.ErrEncoding},
+		"a stored key":       {data: used},
+		"an imported key":    {data: t.TempDir(), importKey: "acme.key"},
+	} {
+		s := &serving{passphraseFile: "-", importKey: c.importKey}
+		s.Data, s.token.Module = c.data, c.module
+		p := &program{stdin: strings.NewReader("gr\xfcn\r\n")}
+		got, err := p.servingPassphrase(s)
+		if !errors.Is(err, c.want) || err == nil && string(got) != "gr\xfcn" {
+			t.Errorf("%s: got %q and %v, want the error %v", name, got, err, c.want)
 		}
 	}
 }
