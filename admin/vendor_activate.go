@@ -133,6 +133,9 @@ func (a *activations) plan(ctx context.Context, in ActivationLink) (plan activat
 	if err := cmp.Or(a.mayContact(ctx), err, in.Certificate.Check()); err != nil {
 		return plan, err
 	}
+	if err := in.Certificate.CheckSecret("link", link.Address, "code"); err != nil {
+		return plan, err
+	}
 	cat, err := a.catalog()
 	if err != nil {
 		return plan, err
@@ -213,9 +216,6 @@ func activationView(
 	}
 	if b.Outcome == vendorapi.Unchanged && len(offered.Files) > 0 { // it may be older than the vendor's key
 		p.Fingerprint = line(offered.Files[0].KeyID)
-	}
-	if !link.IsPrivate() {
-		p.Warnings = append(p.Warnings, "The link does not use HTTPS, so others on the network can read the code.")
 	}
 	p.checkKey(cat, link.Fingerprint)
 	return p, nil

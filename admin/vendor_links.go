@@ -304,10 +304,11 @@ func (v *activation) reroute(in ActivationChange, now int64) error {
 		return nil
 	}
 	link, err := vendorapi.ParseLink(v.Code, in.Address)
-	if err == nil && link.Address != v.Address {
-		v.Address, v.Statements, v.Stated, v.Next = link.Address, false, 0, now
+	if err != nil || link.Address == v.Address {
+		return err
 	}
-	return err
+	v.Address, v.Statements, v.Stated, v.Next = link.Address, false, 0, now
+	return v.Certificate.CheckSecret("address", link.Address, "code")
 }
 
 func (a *activations) removeActivation(r *http.Request) error {

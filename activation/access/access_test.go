@@ -217,24 +217,22 @@ func (b *bed) addApp(r *http.Request) (code func() string) {
 	return code
 }
 
-// An account with an authenticator app needs its code, and each code works once. A reset removes the app. A
-// password that an owner sets keeps it.
+// An account with an authenticator app needs its code, and each code works once. A password that an owner sets
+// removes the app.
 func TestApp(t *testing.T) { // [VEND-6]
-	for _, change := range []accounts.AccountChange{{Reset: true}, {Password: password, Reset: true}} {
-		b := newBed(t)
-		code := b.addApp(b.setUp())
-		b.is(b.enter("ann", ""), "code-needed")
-		b.is(b.enter("ann", code()), "wrong-code") // it confirmed the app
-		b.now = b.now.Add(time.Minute)
-		used := code()
-		b.is(b.enter("ann", used), "")
-		b.is(b.enter("ann", used), "wrong-code")
-		b.now = b.now.Add(time.Hour)
-		b.is(b.set("ann", accounts.AccountChange{Role: "owner", Password: password}), "")
-		b.is(b.enter("ann", ""), "code-needed")
-		b.is(b.set("ann", change), "")
-		b.is(b.enter("ann", ""), "")
-	}
+	b := newBed(t)
+	code := b.addApp(b.setUp())
+	b.is(b.enter("ann", ""), "code-needed")
+	b.is(b.enter("ann", code()), "wrong-code") // it confirmed the app
+	b.now = b.now.Add(time.Minute)
+	used := code()
+	b.is(b.enter("ann", used), "")
+	b.is(b.enter("ann", used), "wrong-code")
+	b.now = b.now.Add(time.Hour)
+	b.is(b.set("ann", accounts.AccountChange{Role: "owner"}), "")
+	b.is(b.enter("ann", ""), "code-needed")
+	b.is(b.set("ann", accounts.AccountChange{Password: password}), "")
+	b.is(b.enter("ann", ""), "")
 }
 
 // slowStore runs another change just before each of its own.
@@ -295,7 +293,7 @@ func TestPasskey(t *testing.T) { // [VEND-6]
 	_, err = b.BeginPasskeyLogin(httptest.NewRequest("POST", "http://127.0.0.1:48090/", nil))
 	b.is(err, "no-passkeys-here")
 
-	reset := func() { b.is(b.set("ann", accounts.AccountChange{Password: password, Reset: true}), "") }
+	reset := func() { b.is(b.set("ann", accounts.AccountChange{Password: password}), "") }
 	_, err = enter(b.Over(slowStore{b.store, reset}), party)
 	b.is(err, "wrong-login")
 	_, err = enter(b.Control, party)
@@ -327,7 +325,7 @@ func TestReleasedNames(t *testing.T) {
 	b.addApp(owner)
 	token, err := b.MakeToken(owner, accounts.NewToken{Name: "shop", Scope: "issuer"})
 	b.is(err, "")
-	b.is(b.set("bob", accounts.AccountChange{Password: password, Reset: true}), "")
+	b.is(b.set("bob", accounts.AccountChange{Password: password}), "")
 	session, err := b.ChangePassword(owner, accounts.PasswordChange{Old: password, New: "battery staple"})
 	b.is(err, "")
 	values := func(query string) (list []string) {
@@ -361,7 +359,7 @@ func TestReleasedNames(t *testing.T) {
 		`ann: account.login ann {"totp":true}`,
 		`ann: token.create shop ` + created + `"id":1,"name":"shop","role":"issuer"}`,
 		`local: account.set bob ` + created +
-			`"name":"bob","newPassword":true,"passkeys":[],"reset":true,"role":"auditor","totp":false}`,
+			`"name":"bob","newPassword":true,"passkeys":[],"role":"auditor","totp":false}`,
 		`ann: account.password ann {"changed":true}`,
 	}
 	if !slices.Equal(got, want) {

@@ -66,8 +66,7 @@ func audited(e accounts.Entry) (before, after any) {
 		return shown(e.Before), struct {
 			Account
 			NewPassword bool `json:"newPassword,omitempty"`
-			Reset       bool `json:"reset,omitempty"`
-		}{AccountOf(e.After.(accounts.Account)), e.NewPassword, e.Reset}
+		}{AccountOf(e.After.(accounts.Account)), e.NewPassword}
 	}
 	return shown(e.Before), shown(e.After)
 }

@@ -69,11 +69,13 @@ type verb struct {
 	// changes is where the object stands already: what no flag names stays as it is there. Of a list, key is
 	// the field with its name; "" is for a single object.
 	changes, key string
+	// clears are the flags that --clear takes. With changes, it takes each optional text and list.
+	clears []string
 	// outdated removes the old object's fields that conflict with the flags; nil removes nothing.
 	outdated func(before, object map[string]any)
 	// check refuses what the server would do, and the person did not mean; nil checks nothing.
 	check func(ctx context.Context, client *remote.Client, object map[string]any) error
-	// asks is the question at a prompt; nil for a verb that does no lasting harm.
+	// asks is the question that needs consent; nil for a verb that does no lasting harm.
 	asks question
 	// table prints an answer that has lists within lists; nil prints rows or an object.
 	table func(w *terminal.Table, answer []byte) error
@@ -127,6 +129,9 @@ func (v *verb) command(group string, began func()) *cobra.Command {
 	}
 	for _, f := range v.fields {
 		f.add(c.Flags())
+		if v.mayClear(f) {
+			input.Clearable.Set(c.Flags(), f.flag)
+		}
 	}
 	for _, name := range v.query {
 		c.Flags().String(name, "", queryUsage[name])
@@ -155,15 +160,17 @@ func (v *verb) command(group string, began func()) *cobra.Command {
 	return c
 }
 
+// mayClear reports whether --clear removes the stored value of a field.
+func (v *verb) mayClear(f field) bool {
+	return slices.Contains(v.clears, f.flag) || v.changes != "" && (f.kind == text || f.kind == list) && !f.isRequired()
+}
+
 func (a *connection) connect(c *cobra.Command) (*remote.Client, error) {
 	return cli.Connect(c, &Server, a.Flags)
 }
 
 func (a *connection) addFlags(f *pflag.FlagSet) {
-	f.StringVar(&a.URL, "url", "", "address of the staff's port (MUSTER_VENDOR_URL; default: the one in the data directory)")
-	f.StringVar(&a.Token, "token", "", "API token (MUSTER_VENDOR_TOKEN; default: the machine's own token in the data directory)")
-	f.StringVar(&a.CA, "ca", "", "PEM file with the certificate to trust (MUSTER_VENDOR_CA)")
-	f.StringVar(&a.Data, "data", DataDefault, "data directory of a server on this machine (MUSTER_VENDOR_DATA)")
+	a.Flags.Add(f, &Server, "the staff's port", DataDefault)
 	f.BoolVar(&a.json, "json", false, "print the server's answer as JSON")
 }
 
@@ -299,22 +306,6 @@ func noteSold(_ map[string]any, answer []byte) string {
 		return "Note: this order was sold before, so nothing was made. To sell one more, give --line or another --order.\n"
 	}
 	return issue.UnboundNote(made.Unbound, "--term Machine=")
-}
-
-// noteKeptFactors says that a new password has left an account's app or passkeys in place.
-func noteKeptFactors(object map[string]any, answer []byte) string {
-	var account struct {
-		TOTP     bool
-		Passkeys []any
-	}
-	if json.Unmarshal(answer, &account) != nil {
-		return ""
-	}
-	if object["password"] == nil || !account.TOTP && len(account.Passkeys) == 0 {
-		return ""
-	}
-	return "Note: the account keeps its authenticator app and passkeys. " +
-		"If they are lost or the account was stolen, give --reset.\n"
 }
 
 // doubts warns of single names that look like several.

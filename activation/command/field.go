@@ -1,7 +1,6 @@
 package command
 
 import (
-	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -43,27 +42,24 @@ func (f field) add(flags *pflag.FlagSet) {
 	switch f.kind {
 	case number:
 		flags.Int64(f.flag, 0, f.usage)
-		flag := flags.Lookup(f.flag)
-		flag.Value = clearable{flag.Value}
 	case truth:
 		flags.Bool(f.flag, false, f.usage)
-	case list, terms:
+	case list:
 		flags.StringArray(f.flag, nil, f.usage)
+	case terms:
+		flags.StringArray(f.flag, nil, f.usage)
+		flags.StringArray(clearTermFlag, nil, "term to remove from all items, such as Modules (repeatable)")
 	default:
 		flags.String(f.flag, "", f.usage)
 	}
 }
 
-// clearable is a number that an empty text sets to 0, which stands for the usual one.
-type clearable struct{ pflag.Value }
-
-// Set implements [pflag.Value].
-func (c clearable) Set(text string) error { return c.Value.Set(cmp.Or(text, "0")) }
+func (f field) isRequired() bool { return strings.Contains(f.usage, "(required") }
 
 // read puts the value of the flag into an object, if there is one.
 func (f field) read(c *cobra.Command, object map[string]any) error {
 	flag := c.Flags().Lookup(f.flag)
-	if !flag.Changed && f.kind != secret {
+	if !flag.Changed && f.kind != secret && (f.kind != terms || !c.Flags().Changed(clearTermFlag)) {
 		return nil
 	}
 	value, err := f.value(c, flag)
@@ -92,22 +88,9 @@ func (f field) value(c *cobra.Command, flag *pflag.Flag) (any, error) {
 		return flag.Value.String() == "true", nil
 	case list:
 		values, err := c.Flags().GetStringArray(f.flag)
-		return slices.DeleteFunc(values, func(value string) bool { return value == "" }), err // --event "" empties the list
+		return slices.DeleteFunc(values, func(value string) bool { return value == "" }), err // --clear gives ""
 	case terms:
-		given, err := c.Flags().GetStringArray(f.flag)
-		values := signer.Terms{}
-		for _, pair := range given {
-			name, value, found := strings.Cut(pair, "=")
-			if !found {
-				return nil, remote.Usage("--%s %q: expected NAME=VALUE, such as Quota=50", f.flag, pair)
-			}
-			name = strings.TrimSpace(name)
-			if twice := values.Add(name, value); twice != nil {
-				input.WarnOfRepeat(c.ErrOrStderr(), f.flag, twice)
-				values[name] = value
-			}
-		}
-		return values, err
+		return readTerms(c.Flags(), f.flag)
 	case items:
 		return readItems(c.InOrStdin(), flag.Value.String())
 	case textFile:
@@ -116,6 +99,33 @@ func (f field) value(c *cobra.Command, flag *pflag.Flag) (any, error) {
 		return readSecret(c, f.flag, flag.Value.String())
 	}
 	return flag.Value.String(), nil
+}
+
+const clearTermFlag = "clear-term"
+
+// readTerms reads the terms to set and to remove. The server removes a term whose value is empty.
+func readTerms(flags *pflag.FlagSet, flag string) (signer.Terms, error) {
+	all := func(name string) []string { return flags.Lookup(name).Value.(pflag.SliceValue).GetSlice() }
+	values := signer.Terms{}
+	for _, pair := range all(flag) {
+		name, value, found := strings.Cut(pair, "=")
+		name = strings.TrimSpace(name)
+		if !found {
+			return nil, remote.Usage("--%s %q: expected NAME=VALUE, such as Quota=50", flag, pair)
+		}
+		if input.Plain(value) == "" {
+			return nil, remote.Usage("--%s %s is empty: give a value, or write \"--%s %[2]s\" to remove the term", flag, name, clearTermFlag)
+		}
+		if err := values.Add(name, value); err != nil {
+			return nil, remote.Usage("--%s: %w", flag, err)
+		}
+	}
+	for _, name := range all(clearTermFlag) {
+		if err := values.Add(name, ""); err != nil {
+			return nil, remote.Usage("--%s: %w", clearTermFlag, err)
+		}
+	}
+	return values, nil
 }
 
 // textMax bounds the files that flags name.
@@ -161,7 +171,7 @@ func (f field) show(flag *pflag.Flag, object map[string]any) {
 	if part, _ := value.(map[string]any); nested {
 		value = part[inner]
 	}
-	if value == nil || f.kind > list || strings.Contains(f.usage, "(required") ||
+	if value == nil || f.kind > list || f.isRequired() ||
 		value == usual[f.name] || f.name == "port" && value == usualPorts[object["tls"]] {
 		return
 	}

@@ -41,7 +41,7 @@ var logoGroup = group{"logo", "Set the logo of the customers' portal", []verb{
 
 var linksGroup = group{"links", "Link the customers' pages and emails to your shop and support", []verb{
 	{use: "show", short: "Show the links", method: "GET", path: "links"},
-	{use: "set", short: `Set links; "" removes one, and the others stay`, method: "PATCH", path: "links", fields: []field{
+	{use: "set", short: "Set links; the others stay", method: "PATCH", path: "links", clears: []string{"shop", "billing", "support", "privacy"}, fields: []field{
 		{"shop", "shop", text, "where customers buy and renew"},
 		{"billing", "billing", text, "where subscribers pay an open invoice, change their card or cancel"},
 		{"support", "support", text, "where they ask for help: a page, or mailto:ADDRESS"},

@@ -61,7 +61,7 @@ func (t *tableImport) run(c *cobra.Command, file string) error {
 		return err
 	}
 	client.WaitFor(api.ImportTimeMax)
-	if !t.preview && cli.WillAsk(c) {
+	if !t.preview && !cli.Yes(c) {
 		preview := *t
 		preview.preview, preview.json = true, false
 		if err := preview.show(c, client, table, c.ErrOrStderr()); err != nil {

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"context"
 	"encoding/pem"
 	"log/slog"
 	"net/http/httptest"
@@ -13,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/activation"
+	"muster/internal/cli"
 	"muster/internal/hashcost"
 	"muster/internal/testing/bundle"
 )
@@ -44,11 +46,11 @@ func (d *desk) run(in string, args ...string) (string, error) {
 	var out strings.Builder
 	root := &cobra.Command{Use: "muster-vendor", SilenceUsage: true, SilenceErrors: true}
 	Add(root, func() {})
-	root.SetArgs(append(args, "--data", d.data))
+	cli.Finish(root, nil)
 	root.SetIn(strings.NewReader(in))
 	root.SetOut(&out)
 	root.SetErr(&out)
-	err := root.Execute()
+	_, err := cli.Execute(context.Background(), root, append(args, "--data", d.data, "--yes"))
 	return out.String(), err
 }
 
@@ -77,19 +79,19 @@ func TestSecretFromStandardInput(t *testing.T) {
 	}
 }
 
-// Who changes one thing of a webhook or the mail server loses no other, and an empty value clears one.
+// Who changes one thing of a webhook or the mail server loses no other, and --clear removes one.
 func TestSetKeepsWhatIsNotNamed(t *testing.T) {
 	d := newDesk(t)
 	d.runs("a secret of sixteen\n", "webhook", "set", "shop", "--to", "http://127.0.0.1:9/token", "--event", "license.activated", "--event", "license.moved")
 	d.runs("", "webhook", "set", "shop", "--event", "license.moved")
-	const kept = "event: license.moved, as before; --event '' removes them\n"
+	const kept = "event: license.moved, as before; --clear event removes it\n"
 	if said := d.runs("", "webhook", "set", "shop", "--to", "http://127.0.0.1:10/token"); !strings.HasPrefix(said, kept) {
 		t.Errorf("it says %s, want first %s", said, kept)
 	}
 	if said := d.runs("", "webhook", "list"); !strings.Contains(said, "127.0.0.1:10/") || !strings.Contains(said, "license.moved") || strings.Contains(said, "license.activated") {
 		t.Errorf("the webhook is %s", said)
 	}
-	d.runs("", "webhook", "set", "shop", "--event", "")
+	d.runs("", "webhook", "set", "shop", "--clear", "event")
 	if said := d.runs("", "webhook", "list"); strings.Contains(said, "license.") {
 		t.Errorf("without its events the webhook is %s", said)
 	}
@@ -112,7 +114,7 @@ func TestSetKeepsWhatIsNotNamed(t *testing.T) {
 	mail("mail host 127.0.0.1 port 2525 tls tls trust mode pinned sha256 "+strings.Repeat("ab", 32)+" from a@example.com to b@example.com cc c@example.com",
 		"--host", "127.0.0.1", "--port", "2525", "--tls", "tls", "--trust-sha256", strings.Repeat("ab", 32), "--from", "a@example.com", "--to", "b@example.com", "--cc", "c@example.com")
 	mail("mail host 127.0.0.1 port 2525 tls tls trust mode pinned sha256 "+strings.Repeat("ab", 32)+" from new@example.com to b@example.com cc c@example.com", "--from", "new@example.com")
-	mail("mail host 127.0.0.1 port 465 tls tls trust mode system from new@example.com to b@example.com", "--cc", "", "--port", "", "--trust-sha256", "")
+	mail("mail host 127.0.0.1 port 465 tls tls trust mode system from new@example.com to b@example.com", "--clear", "cc", "--port", "0", "--clear", "trust-sha256")
 	mail("mail host 127.0.0.1 port 587 tls starttls trust mode any from new@example.com to b@example.com", "--tls", "starttls", "--trust-any")
 	mail("mail host localhost port 587 tls starttls trust mode system from new@example.com to b@example.com", "--host", "localhost")
 	if d.runs("", "mail", "set", "--trust-ca", ca); !strings.Contains(d.runs("", "mail", "show"), "BEGIN CERTIFICATE") {
@@ -130,10 +132,10 @@ func TestSetSaysWhatStays(t *testing.T) {
 		}
 	}
 	says("warning: \"1D, QR\" is one name; for several, give --module several times\n", "product", "set", "reader", "--name", "Reader", "--module", "1D, QR")
-	says("name: Reader, as before; --name '' removes it\ncode", "product", "set", "reader", "--module", "")
+	says("name: Reader, as before; --clear name removes it\ncode", "product", "set", "reader", "--clear", "module")
 	says("mail", "mail", "set", "--host", "127.0.0.1", "--from", "a@example.com", "--to", "b@example.com")
 	says("mail", "mail", "set", "--cc", "c@example.com", "--port", "2525", "--tls", "tls", "--trust-any")
-	says("cc: c@example.com, as before; --cc '' removes it\nport: 2525, as before; --port 0 removes it\ntls: tls, as before; --tls '' removes it\n"+
+	says("cc: c@example.com, as before; --clear cc removes it\nport: 2525, as before; --port 0 removes it\ntls: tls, as before; --clear tls removes it\n"+
 		"trust-any: true, as before; --trust-any=false turns it off\nmail", "mail", "set", "--to", "d@example.com")
 }
 
@@ -145,7 +147,7 @@ func TestMailPasswordStays(t *testing.T) {
 	if _, err := d.run("", "mail", "set", "--host", "localhost"); err == nil || !strings.Contains(err.Error(), "same server") {
 		t.Errorf("another server: %v", err)
 	}
-	d.runs("", "mail", "set", "--host", "localhost", "--user", "")
+	d.runs("", "mail", "set", "--host", "localhost", "--clear", "user")
 }
 
 // A template that changes its model keeps nothing of the former one.

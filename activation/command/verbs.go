@@ -78,7 +78,7 @@ var groups = []group{
 			method: "GET", path: "customers", query: []string{"search", "before", "limit"},
 			rows: "customers", columns: []string{"organization", "name", "contacts"}},
 		{use: "set ORGANIZATION", short: "Make or change a customer",
-			method: "PUT", path: "customers/%s", fields: []field{
+			method: "PUT", path: "customers/%s", clears: []string{"contact", "note"}, fields: []field{
 				{"name", "name", text, "name for people (required)"},
 				{"contact", "contacts", list, "email address that gets the emails about licenses (repeatable)"},
 				{"note", "note", text, "remark for your staff"},
@@ -123,7 +123,7 @@ var groups = []group{
 			optional: []string{"renewal", "item", "why"}},
 		{use: "show LICENSE", short: "Show a license", method: "GET", path: "entitlements/%s"},
 		{use: "change LICENSE", short: "Change or renew a license; an activated one gets its next license file",
-			method: "PATCH", path: "entitlements/%s", asks: aboutLicense(askChange), fields: []field{
+			method: "PATCH", path: "entitlements/%s", asks: aboutLicense(askChange), clears: []string{"contact", "order", "for"}, fields: []field{
 				{"template", "template", text, "another template; code, devices and the paid time stay"},
 				articles,
 				quota,
@@ -133,7 +133,7 @@ var groups = []group{
 				{"months", "months", number, "renew it for so many months, or its updates if it has no end"},
 				{"canceled", "canceled", truth, "a recurring license ends with its paid day"},
 				{"order", "order", text, "replace the order number of the sale; your shop then no longer finds it by the old one"},
-				{"contact", "contacts", list, "address that gets its emails (repeatable; \"\": those of the customer)"},
+				{"contact", "contacts", list, "address that gets its emails (repeatable; none: those of the customer)"},
 				{"extend-trial", "extendTrial", truth, "15 days more, once"},
 				{"servers", "serversMax", number, "how many servers it may be activated for"},
 				devices,
@@ -203,11 +203,10 @@ var groups = []group{
 		{use: "list", short: "List the accounts",
 			method: "GET", path: "accounts",
 			rows: "accounts", columns: []string{"name", "role", "totp", "passkeys", "created"}},
-		{use: "set NAME", short: "Make or change an account; its sessions end",
-			method: "PUT", path: "accounts/%s", note: noteKeptFactors, fields: []field{
+		{use: "set NAME", short: "Make or change an account; its sessions end, and a new password removes its app and passkeys",
+			method: "PUT", path: "accounts/%s", fields: []field{
 				{"role", "role", text, "auditor, support, issuer or owner"},
 				password,
-				{"reset", "reset", truth, "remove the authenticator app and all passkeys; a new password keeps them"},
 			}},
 		{use: "remove NAME", short: "Remove an account", method: "DELETE", path: "accounts/%s",
 			asks: about("Remove the account %s? Its sessions end at once.")},

@@ -47,6 +47,9 @@ func (h *Host) Check() error {
 		if err != nil {
 			return outbound.NewFault("urls", "%v; expected an address such as %s", err, example)
 		}
+		if err := h.Trust.CheckSecret("urls", address, "token"); err != nil {
+			return err
+		}
 		h.URLs[i] = address
 	}
 	return h.Trust.Check()

@@ -53,7 +53,6 @@ var policy = accounts.Policy{
 	// need their password.
 	PasskeyOnly: false,
 	// This API has no other way to remove a lost app or passkey.
-	PasswordResets: true,
 
 	Program: "muster", ResetCommand: "muster reset-admin", ScopeWord: "scope", NoSessionKind: "no-session",
 	TokenPrefix: "mustertoken_", SessionCookie: SessionCookie, BrowserCookie: BrowserCookie,

@@ -254,6 +254,9 @@ func (s *Settings) Check() error {
 	case len(s.Admins)+len(s.Viewers) == 0 || slices.Contains(slices.Concat(s.Admins, s.Viewers), ""):
 		return outbound.NewFault("admins", "name at least one group that may log in, as admins or viewers")
 	}
+	if err := s.Trust.CheckSecret("issuer", s.Issuer, "client's secret"); err != nil {
+		return err
+	}
 	return s.Trust.Check()
 }
 

@@ -10,7 +10,6 @@ import (
 	"muster/internal/code"
 	"muster/internal/outbound"
 	"muster/internal/pasted"
-	"muster/internal/web"
 )
 
 // Link says where a license is activated, and with which code.
@@ -19,12 +18,6 @@ type Link struct {
 	Code    string // a secret: it is enough to move the license
 	// Fingerprint is that of the vendor's key [LINK-2]. A code alone and links of older activation servers have none.
 	Fingerprint string
-}
-
-// IsPrivate says whether the code travels under TLS, or stays on this machine.
-func (l Link) IsPrivate() bool {
-	u, err := url.Parse(l.Address)
-	return err == nil && (u.Scheme == "https" || web.IsLoopback(u.Hostname()))
 }
 
 // linkMax bounds an address, in bytes.

@@ -19,6 +19,7 @@ import (
 	"muster/client"
 	"muster/internal/cli"
 	"muster/internal/input"
+	"muster/internal/outbound"
 	"muster/internal/terminal"
 )
 
@@ -33,6 +34,8 @@ type loadFlags struct {
 	tokens   string // file
 	ca       string // file
 	unpinned bool
+
+	allowHTTP bool
 }
 
 func (p *program) loadCommand() *cobra.Command {
@@ -45,7 +48,7 @@ func (p *program) loadCommand() *cobra.Command {
 		Long: `load starts its own server with an invented license, simulates devices, and checks that every use was counted.
 
 With --key it loads a running server instead. Its devices then take real seats, under some licenses for a year, and
-their uses count. It says beforehand what it will spend. It refuses a load that would use up a quota, unless you give --yes.`,
+their uses count. It says beforehand what it will spend.`,
 		Example: `  muster-bench load --devices 1000000
   muster-bench load --rate 50000 --ramp 10s --hold 60s --html report.html
   muster-bench load --find-p99 10ms
@@ -79,21 +82,19 @@ their uses count. It says beforehand what it will spend. It refuses a load that 
 	return cli.Asks(cmd, "before a load with --key")
 }
 
-// agreeToCost says what a load spends on a running server, and refuses one that leaves nothing for real devices.
+// agreeToCost says what a load spends on a running server, and gets consent.
 func agreeToCost(cmd *cobra.Command, run *lab.Run) error {
 	cost, err := run.Cost(cmd.Context())
 	if err != nil {
 		return err
 	}
-	if len(cost.Lines) == 0 {
-		return nil
+	if cost.UsesUp {
+		cost.Lines = append(cost.Lines, "That uses up a quota that real devices need, also in other projects.")
 	}
-	fmt.Fprintln(terminal.Wrapping(cmd.ErrOrStderr()), strings.Join(cost.Lines, "\n"))
-	if cost.UsesUp && !cli.Yes(cmd) {
-		return errors.New("nothing was spent: this load would use up a quota that real devices need, also in other projects; " +
-			"to test without a paid license, leave out --key; to spend it, add --yes")
+	for _, line := range cost.Lines {
+		fmt.Fprintln(terminal.Wrapping(cmd.ErrOrStderr()), line)
 	}
-	return cli.Confirm(cmd, "Start this load?")
+	return cli.Confirm(cmd, "Start this load on a real license? Without --key, it needs none.")
 }
 
 func (l *loadFlags) flags(f *pflag.FlagSet) {
@@ -127,9 +128,10 @@ func (l *loadFlags) flags(f *pflag.FlagSet) {
 	f.BoolVar(&g.Random, "random", false, "choose devices at random instead of in order")
 	f.IntVar(&g.Depth, "depth", 0, "open requests on each connection; each answer starts the next request")
 	f.BoolVar(&l.unpinned, "unpinned", false, "let the system choose the CPUs of server and load")
-	f.StringVar(&l.run.Key, "key", "", "license key of a project on a running server, or @FILE (default: start a server)")
-	f.StringVar(&l.run.Admin, "admin", "", "with --key: the server's admin API, http://host:port, to compare counts")
+	f.StringVar(&l.run.Key, "key", "", "@FILE with the license key of a project on a running server (default: start a server)")
+	f.StringVar(&l.run.Admin, "admin", "", "with --key: the server's admin API, https://host:port, to compare counts")
 	f.StringVar(&l.tokens, "token-file", "", "with --admin: file with an API token")
+	f.BoolVar(&l.allowHTTP, "allow-http", false, "with --admin: send the token to another machine without TLS")
 	f.StringVar(&l.ca, "ca", "", "with --admin: PEM file with the certificate to trust (default: the system's)")
 	f.StringVar(&l.use.Product, "product", "", "with --key: product that the devices ask for")
 	f.Uint32Var(&l.use.Version, "product-version", 1, "with --key: version of the product")
@@ -201,18 +203,25 @@ func (l *loadFlags) target() error {
 	if r.Use.Product == "" || r.Module == "" {
 		return errors.New("--key: say with --product and --module what the devices ask for and count")
 	}
-	if name, ok := strings.CutPrefix(r.Key, "@"); ok {
-		key, err := input.SecretFile(name, smallFileMax)
-		if err != nil {
-			return fmt.Errorf("--key: %w", err)
-		}
-		r.Key = strings.TrimSpace(key)
+	name := strings.TrimPrefix(r.Key, "@")
+	if err := input.CheckSecretFile("key", name, "leave the flag out"); err != nil {
+		return err
+	}
+	key, err := input.SecretFile(name, smallFileMax)
+	if err != nil {
+		return fmt.Errorf("--key: %w", err)
+	}
+	if r.Key = strings.TrimSpace(key); r.Key == "" {
+		return fmt.Errorf("--key: %s is empty; save a license key in it", name)
 	}
 	if r.Admin == "" {
 		return nil
 	}
 	if u, err := url.Parse(r.Admin); err != nil || u.Host == "" {
-		return fmt.Errorf("--admin: %q: expected http://host:port", r.Admin)
+		return fmt.Errorf("--admin: %q: expected https://host:port", r.Admin)
+	}
+	if outbound.IsClearText(r.Admin) && !l.allowHTTP {
+		return fmt.Errorf("--admin: %s has no TLS, so others on the network could read the token: use https://, or give --allow-http", r.Admin)
 	}
 	if l.tokens == "" {
 		return errors.New("--admin: give a token for it with --token-file (muster token create --name bench --scope read)")

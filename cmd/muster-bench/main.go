@@ -30,6 +30,7 @@ import (
 	"muster/internal/cli"
 	"muster/internal/fips"
 	"muster/internal/input"
+	"muster/internal/remote"
 	"muster/internal/terminal"
 )
 
@@ -50,15 +51,14 @@ const (
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	p := &program{out: stdout, err: stderr}
 	root := p.root()
-	root.SetArgs(args)
 	root.SetOut(stdout)
 	root.SetErr(stderr)
-	command, err := root.ExecuteContextC(ctx)
+	command, err := cli.Execute(ctx, root, args)
 	if err == nil {
 		return exitOK
 	}
 	fmt.Fprintln(terminal.Wrapping(stderr), "muster-bench:", err)
-	if p.began {
+	if p.began && !errors.As(err, new(remote.UsageError)) {
 		return exitFailed
 	}
 	if !strings.Contains(err.Error(), "--help") {

@@ -1,13 +1,13 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"os/signal"
-	"path/filepath"
 	"syscall"
 
 	"github.com/spf13/cobra"
@@ -32,38 +32,40 @@ func (p *program) backup() *cobra.Command {
 		Short: "Back up an activation server, also while it runs",
 		Long: `backup writes everything that the server of a data directory keeps into one file, and checks it. The signing key in it stays sealed with its passphrase.
 
-To encrypt the file for transport, use a tool such as age. For backups on a schedule, see "muster-vendor backups".`,
+To encrypt the file for transport, use a tool such as age. For backups on a schedule and of a server on another machine, see "muster-vendor backups". If the server is stopped, name its directory.`,
 		Args: cobra.ExactArgs(1),
 	}
 	c.RunE = p.operation(func(args []string) error {
-		return writeBackup(c, dirToBackUp(c, data), args[0])
+		dir, err := existingDir(c, data)
+		if err != nil {
+			return err
+		}
+		return writeBackup(c, dir, args[0])
 	})
 	c.Flags().StringVar(&data, "data", command.DataDefault, "data directory of the server (MUSTER_VENDOR_DATA)")
 	c.Flags().Bool("json", false, "print the result as JSON")
 	return cli.NamesBackup(c)
 }
 
-// dirToBackUp is the directory that all commands find. Only where that has no running server, the default directory
-// goes first if its server runs, or if it alone has a database: scripts of every release rely on that.
-func dirToBackUp(c *cobra.Command, data string) string {
-	given := c.Flags().Changed("data")
-	dir := command.Server.Dir(remote.Flags{Data: data, DataGiven: given})
-	if given || dir == data || command.Server.Runs(dir) {
-		return dir
-	}
-	if !command.Server.Runs(data) && (hasDatabase(dir) || !hasDatabase(data)) {
-		return dir
-	}
-	warnOfDataVariable(c, data)
-	return data
+const dataVariable = "MUSTER_VENDOR_DATA"
+
+// existingDir is the data directory that a command reads or changes without asking a server.
+func existingDir(c *cobra.Command, flag string) (string, error) {
+	return command.Server.Dir(remote.Flags{Data: flag, DataGiven: c.Flags().Changed("data")}), cli.RefuseURL(c, &command.Server)
 }
 
-func hasDatabase(dir string) bool { return remote.Exists(filepath.Join(dir, store.File)) }
+// namedDir is the data directory that the flag or the variable names, or else "".
+func namedDir(c *cobra.Command, flag string) string {
+	if c.Flags().Changed("data") {
+		return input.Path(flag)
+	}
+	return input.Variable(dataVariable)
+}
 
 func writeBackup(c *cobra.Command, data, file string) error {
-	if source := command.Server.URLSource(remote.Flags{}); source != "" && !c.Flags().Changed("data") {
-		cli.Warn(c, fmt.Sprintf("%s is ignored: backup reads the directory %s; "+
-			`for that server, use "muster-vendor backups now"`, source, data))
+	runs := command.Server.Runs(data)
+	if !runs && namedDir(c, data) == "" {
+		return usagef("no server runs in %s, so it may be an old copy: name the directory of your server with --data", data)
 	}
 	ctx, stop := signal.NotifyContext(c.Context(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
@@ -77,10 +79,6 @@ func writeBackup(c *cobra.Command, data, file string) error {
 		return errors.New("interrupted, so no backup was written")
 	case err != nil:
 		return owner.Explain(data, err)
-	}
-	runs := command.Server.Runs(data)
-	if !runs {
-		cli.Warn(c, fmt.Sprintf("no server runs in %s; if yours runs in another directory, name that with --data", data))
 	}
 	return cli.Print(c, cli.Fields{"file": file, "data": data, "running": runs},
 		"%s: a complete backup of %s, checked", file, data)
@@ -100,22 +98,15 @@ The file secrets.key opens the activation codes, the tokens of hosts, the mail s
 		Args: cobra.ExactArgs(1),
 	}
 	c.RunE = p.operation(func(args []string) error {
-		warnOfDataVariable(c, data)
-		return restoreBackup(c, args[0], data, how)
+		if err := cli.RefuseURL(c, &command.Server); err != nil {
+			return err
+		}
+		return restoreBackup(c, args[0], cmp.Or(namedDir(c, data), data), how)
 	})
-	c.Flags().StringVar(&data, "data", command.DataDefault, "data directory")
+	c.Flags().StringVar(&data, "data", command.DataDefault, "data directory (MUSTER_VENDOR_DATA)")
 	c.Flags().BoolVar(&how.Replace, "replace", false, "replace an existing database; the old one is kept in DIR/before-restore")
 	c.Flags().Bool("json", false, "print the result as JSON")
 	return c
-}
-
-// warnOfDataVariable is for a command that uses the default directory instead. serve and restore always do, since
-// scripts that have set the variable check backups there.
-func warnOfDataVariable(c *cobra.Command, data string) {
-	other := input.Variable("MUSTER_VENDOR_DATA")
-	if other != "" && !c.Flags().Changed("data") && filepath.Clean(other) != filepath.Clean(data) {
-		cli.Warn(c, fmt.Sprintf("%s uses %s; for the directory in MUSTER_VENDOR_DATA, give --data %s", c.Name(), data, other))
-	}
 }
 
 func restoreBackup(c *cobra.Command, file, data string, how store.Restoring) error {
@@ -166,7 +157,10 @@ func (p *program) giveUpSecrets() *cobra.Command {
 		Args: cobra.NoArgs,
 	}
 	c.RunE = p.operation(func([]string) error {
-		dir := command.Server.Dir(remote.Flags{Data: data, DataGiven: c.Flags().Changed("data")})
+		dir, err := existingDir(c, data)
+		if err != nil {
+			return err
+		}
 		if err := cli.Confirm(c, givingUpCosts+" Give up the secrets in "+dir+"?"); err != nil {
 			return err
 		}

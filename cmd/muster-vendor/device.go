@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"muster/internal/cli"
 	"muster/internal/files"
 	"muster/internal/itemwords"
 	"muster/internal/terminal"
@@ -24,6 +25,7 @@ type deviceFlags struct {
 	moves    int
 	again    uint32
 	note     draftNote
+	cmd      *cobra.Command
 }
 
 func (p *program) deviceLicense() *cobra.Command {
@@ -39,6 +41,7 @@ beside it, and together they never get more than its quota. Keep the register wi
 		Args: cobra.MinimumNArgs(1),
 		RunE: p.operation(func(args []string) error { return p.licenseDevice(d, args[0], args[1:]) }),
 	}
+	d.cmd = c
 	d.addKeyFlags(c)
 	d.addTrustFlag(c)
 	f := c.Flags()
@@ -53,7 +56,7 @@ beside it, and together they never get more than its quota. Keep the register wi
 	f.BoolVar(&d.order.Reissue, "reissue", false, "give a machine that has its seat a new license, as after its clock was ahead")
 	f.Uint32Var(&d.again, "again", 0, "print the device license with this number again, in place of issuing one")
 	f.StringVar(&d.register, "register", "", "file with the device licenses so far (default: LICENSE-ID.devices.json beside DRAFT)")
-	return c
+	return cli.Asks(c, "before it issues a new one")
 }
 
 func (p *program) licenseDevice(d deviceFlags, in string, code []string) error {
@@ -138,6 +141,11 @@ func (p *program) issueDevice(d deviceFlags, signer *issue.Signer, f *license.Fi
 		return err
 	}
 	if !known {
+		question := fmt.Sprintf("Issue a device license of %s/%s (%s)? You can't take it back.",
+			f.LicenseID, entry.Item, itemwords.Lasts(entry.Until))
+		if err := cli.Confirm(d.cmd, question); err != nil {
+			return err
+		}
 		register = append(register, entry)
 		if err := writeKept(d.register, register); err != nil {
 			return fmt.Errorf("nothing was issued: register %s: %w", d.register, err)

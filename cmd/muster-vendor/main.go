@@ -12,6 +12,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -51,11 +52,10 @@ func main() {
 func Run(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	p := &program{stdin: stdin, stdout: stdout, stderr: stderr}
 	root := p.command()
-	root.SetArgs(args)
 	root.SetIn(stdin)
 	root.SetOut(stdout)
 	root.SetErr(stderr)
-	command, err := root.ExecuteC()
+	command, err := cli.Execute(context.Background(), root, args)
 	if err == nil {
 		return exitOK
 	}
@@ -117,7 +117,7 @@ From nothing to a license that a customer can import:
 	command.Add(root, func() { p.started = true })
 	examples.AddTo(root)
 	cli.Finish(root, helpGroups)
-	p.warnOfRepeats(input.Commands(root), false)
+	refuseRepeats(input.Commands(root), false)
 	return root
 }
 

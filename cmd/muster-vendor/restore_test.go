@@ -77,7 +77,7 @@ func TestBackupAndRestore(t *testing.T) {
 		t.Errorf("another file:\n%s", again)
 	}
 	// Customers may have files that were issued after the backup: theirs are not made again.
-	muster(t, 0, "entitlement", "change", "100001", "--term", "Quota=6")
+	muster(t, 0, "entitlement", "change", "100001", "--term", "Quota=6", "--yes")
 	if next := muster(t, 0, "entitlement", "file", "100001", "newest"); !strings.Contains(next, "\nRevision: 102\n") {
 		t.Errorf("the next file:\n%s", next)
 	}
@@ -154,7 +154,7 @@ func TestMailFlags(t *testing.T) {
 		{0, []string{"--trust-ca", ca}, "BEGIN CERTIFICATE"},
 		{2, []string{"--trust-any", "--trust-sha256", pin}, "give one of --trust-ca, --trust-sha256 and --trust-any"},
 		{0, nil, "BEGIN CERTIFICATE"},
-		{0, []string{"--trust-ca", ""}, `"mode": "system"`},
+		{0, []string{"--clear", "trust-ca"}, `"mode": "system"`},
 	} {
 		if said := muster(t, c.code, append(append(set, "--json"), c.flags...)...); !strings.Contains(said, c.want) || c.code == 0 && !strings.Contains(said, `"bcc": "d@example.com"`) {
 			t.Errorf("%q: %s", c.flags, said)

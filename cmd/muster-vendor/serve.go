@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -26,6 +27,7 @@ import (
 	"muster/internal/logqueue"
 	"muster/internal/memory"
 	"muster/internal/owner"
+	"muster/internal/remote"
 	"muster/internal/systemd"
 	"muster/license"
 	"muster/license/issue"
@@ -57,10 +59,14 @@ The staff's port belongs inside your network. The customers' port has their port
 			return usagef("%w", err)
 		}
 		s.Hosts = input.Hosts(s.Hosts)
-		warnOfDataVariable(c, s.Data)
+		s.Data = cmp.Or(namedDir(c, s.Data), s.Data)
+		if !f.Changed("data") && !hasDatabase(s.Data) && hasDatabase(command.DataDefault) {
+			return usagef("%s names %s, which would get a new signing key, but %s has a server already: choose one with --data",
+				dataVariable, s.Data, command.DataDefault)
+		}
 		return p.runServer(&s)
 	})
-	f.StringVar(&s.Data, "data", command.DataDefault, "directory for everything that the server keeps")
+	f.StringVar(&s.Data, "data", command.DataDefault, "directory for everything that the server keeps (MUSTER_VENDOR_DATA)")
 	f.StringVar(&s.BackupDir, "backup-dir", "",
 		"folder for the backups that the server writes itself (default: backups in the data directory)")
 	f.StringVar(&s.Listen, "listen", "127.0.0.1:48090", "address of the staff's portal and API")
@@ -80,6 +86,8 @@ The staff's port belongs inside your network. The customers' port has their port
 	c.MarkFlagsRequiredTogether("tls-cert", "tls-key")
 	return c
 }
+
+func hasDatabase(dir string) bool { return remote.Exists(filepath.Join(dir, store.File)) }
 
 // complete reads what the flags name.
 func (p *program) complete(s *serving) (err error) {

@@ -51,9 +51,9 @@ func TestFlagsAsWritten(t *testing.T) {
 		{"--networks|10.0.0.0/8|--networks|192.168.0.0/16", exitOK, "Networks: 10.0.0.0/8, 192.168.0.0/16\n"},
 		{"--bindings|key|--bindings|hardware", exitOK, "Bindings: key, hardware\n"},
 		{"--quota|5", exitOK, "Quota: 5\n"},
-		{"--quota|50", exitOK, `given twice, as "5" and as "50"`},
-		{"--product|DLR", exitOK, "given twice"},
-		{"--model|floating|--expiry|never", exitOK, "given twice"},
+		{"--quota|50", exitUsage, `given twice, as "5" and as "50"`},
+		{"--product|DLR", exitUsage, "given twice"},
+		{"--model|floating|--expiry|never", exitUsage, "given twice"},
 		{"--description|Hand\u00adheld\u202freaders\u200e ", exitOK, "Description: Handheld readers\n"},
 		{"--alias|Acme\u00a0Lab", exitOK, "Alias: Acme Lab\n"},
 		{"--description|One\ntwo", exitFailed, "character 4 is U+000A"},
@@ -69,11 +69,11 @@ func TestRevisionAsWritten(t *testing.T) {
 	revise := []string{"revise", "--key", draft[2], file}
 	says(t, append(revise, "--values", "MaxCores=16", "--values", "Region=EU"), exitOK, twoValues)
 	says(t, append(revise, "--alias", "Acme\u00a0Lab"), exitOK, "Alias: Acme Lab\n")
-	says(t, append(revise, "--revoke", "--revoke=false", "--quota", "9"), exitOK, "given twice")
-	says(t, append(revise, "--add-from", "a.yaml", "--add-from", "b.yaml"), exitFailed, "given twice")
-	says(t, []string{"template", "set", "a", "--items", "a.yaml", "--items", "b.yaml"}, exitFailed, "given twice")
-	says(t, []string{"template", "set", "a", "--days", "30", "--days", "365"}, exitFailed, "given twice")
-	says(t, []string{"entitlement", "create", "--term", "Quota=1", "--term", "Quota=2"}, exitFailed, "given twice")
+	says(t, append(revise, "--revoke", "--revoke=false", "--quota", "9"), exitUsage, "given twice")
+	says(t, append(revise, "--add-from", "a.yaml", "--add-from", "b.yaml"), exitUsage, "given twice")
+	says(t, []string{"template", "set", "a", "--items", "a.yaml", "--items", "b.yaml"}, exitUsage, "given twice")
+	says(t, []string{"template", "set", "a", "--days", "30", "--days", "365"}, exitUsage, "given twice")
+	says(t, []string{"entitlement", "create", "--term", "Quota=1", "--term", "Quota=2"}, exitUsage, "given twice")
 }
 
 func TestDescriptionsAsWritten(t *testing.T) {

@@ -44,10 +44,9 @@ type AccountList struct {
 type AccountChange struct {
 	// What the account may do. An activation server has auditor (the default of a new account), support, issuer and
 	// owner.
-	Role     Role   `json:"role,omitempty"`
-	Password string `json:"password,omitempty"` // the new password; required for a new account
-	// Remove the app and all passkeys: they are lost, or may belong to somebody who stole the account.
-	Reset bool `json:"reset,omitempty"`
+	Role Role `json:"role,omitempty"`
+	// The new password; required for a new account. It removes the app and all passkeys, which may be a thief's.
+	Password string `json:"password,omitempty"`
 }
 
 // View is the account as the API and the audit show it.
@@ -118,7 +117,7 @@ func (c *Control) SetAccount(r *http.Request, in AccountChange) (after Account, 
 	if err != nil {
 		return after, false, err
 	}
-	entry := Entry{Who: CallerOf(r.Context()).Who(), What: AccountSet, NewPassword: hash != "", Reset: in.Reset}
+	entry := Entry{Who: CallerOf(r.Context()).Who(), What: AccountSet, NewPassword: hash != ""}
 	err = c.store.Write(r.Context(), func(tx Tx) error {
 		account, err := c.changed(tx, r.PathValue("name"), in, hash)
 		if err != nil {
@@ -149,8 +148,6 @@ func (c *Control) changed(tx Tx, name string, in AccountChange, hash string) (*S
 	account.Role = cmp.Or(in.Role, account.Role)
 	if hash != "" {
 		account.Password, account.Changed = hash, c.Unix()
-	}
-	if in.Reset || hash != "" && c.policy.PasswordResets {
 		account.App, account.Passkeys = "", nil
 	}
 	if account.Role == c.policy.adminRole() {

@@ -29,8 +29,6 @@ type Policy struct {
 	Reserved []string
 	// PasskeyOnly refuses the password of an account that has a passkey and no app.
 	PasskeyOnly bool
-	// PasswordResets makes a password that an administrator sets remove the app and all passkeys.
-	PasswordResets bool
 	// Unlimited lifts AccountsMax and TokensMax, for a store that finds its records by an index.
 	Unlimited bool
 	// AnyOrder lets accounts be made before the first administrator.

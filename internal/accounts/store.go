@@ -39,7 +39,6 @@ type Entry struct {
 	Who, What, Target string
 	Before, After     any  // as the API shows them, such as an Account or a Token; nil for none
 	NewPassword       bool // an administrator has set a password
-	Reset             bool // see AccountChange
 }
 
 // Values of Entry.What for a changed account.

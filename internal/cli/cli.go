@@ -2,15 +2,15 @@
 // for typos, and help that fits the terminal. docs/reference/command-line.md describes them for users.
 //
 // A program builds its commands, declares with [Asks] and [NamesNew] what applies to each, and calls [Finish].
+// It runs a command line with [Execute].
 package cli
 
 import (
-	"fmt"
+	"context"
 	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"muster/internal/input"
 	"muster/internal/remote"
@@ -20,7 +20,9 @@ import (
 func Finish(root *cobra.Command, groups []Group) {
 	root.PersistentFlags().BoolP(yesFlag, "y", false, "answer yes to the question before a permanent change")
 	root.PersistentPreRunE = func(cmd *cobra.Command, args []string) error {
-		warnOfEmptyFilters(cmd)
+		if err := clearValues(cmd); err != nil {
+			return err
+		}
 		if err := checkServerFlags(cmd); err != nil {
 			return err
 		}
@@ -31,9 +33,22 @@ func Finish(root *cobra.Command, groups []Group) {
 		explainArgs(cmd)
 		addAliases(cmd)
 		addFlagAliases(cmd)
+		addClear(cmd)
 	})
 	fitHelp(root)
 	groupCommands(root, groups)
+}
+
+// Execute runs a command line, and returns the command that it names.
+func Execute(ctx context.Context, root *cobra.Command, args []string) (*cobra.Command, error) {
+	isCompletion := len(args) > 0 && strings.HasPrefix(args[0], cobra.ShellCompRequestCmd) // its last word may be empty
+	if cmd, rest, err := root.Find(args); err == nil && !isCompletion {
+		if err := checkValues(cmd, rest); err != nil {
+			return cmd, err
+		}
+	}
+	root.SetArgs(args)
+	return root.ExecuteContextC(ctx)
 }
 
 // each calls visit for a command and all below it.
@@ -49,16 +64,6 @@ func Parent(use, short string, commands ...*cobra.Command) *cobra.Command {
 	cmd := &cobra.Command{Use: use, Short: short, RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() }}
 	cmd.AddCommand(commands...)
 	return cmd
-}
-
-// warnOfEmptyFilters finds the mark of an unset shell variable. A filter is a flag whose help begins with "only". An
-// empty one is no error, since scripts pass optional filters in that way.
-func warnOfEmptyFilters(cmd *cobra.Command) {
-	cmd.Flags().Visit(func(f *pflag.Flag) {
-		if strings.HasPrefix(f.Usage, "only ") && strings.TrimSpace(f.Value.String()) == "" {
-			Warn(cmd, "--"+f.Name+" is empty, so it does not limit this command")
-		}
-	})
 }
 
 // checkServerFlags applies [input.CheckPlain] to the flags that name a server, or else to their variables.
@@ -80,21 +85,22 @@ func checkServerFlags(cmd *cobra.Command) error {
 	return nil
 }
 
-// Connect finds the server of a command. If that is another one than its flags suggest, a person is asked and a script
-// gets a warning: letting the flag win would send existing scripts elsewhere.
+// Connect finds the server of a command.
 func Connect(cmd *cobra.Command, p *remote.Program, f remote.Flags) (*remote.Client, error) {
 	f.DataGiven = cmd.Flags().Changed("data")
-	client, err := p.Connect(cmd.Context(), f)
-	if err != nil {
-		return nil, err
+	return p.Connect(cmd.Context(), f)
+}
+
+// RefuseURL is for a command that works on the files of a data directory. It fails if the caller has named a server by
+// its address instead, since that may be another server.
+func RefuseURL(cmd *cobra.Command, p *remote.Program) error {
+	f := remote.Flags{DataGiven: cmd.Flags().Changed("data")}
+	if flag := cmd.Flag("url"); flag != nil {
+		f.URL = flag.Value.String()
 	}
-	switch source := p.URLSource(f); {
-	case f.DataGiven && source != "":
-		Warn(cmd, fmt.Sprintf("--data %s is ignored, since %s names the server %s", f.Data, source, client.Base))
-	case cmd.Flags().Changed("url") && f.URL == "":
-		Warn(cmd, "--url is empty, so this command uses the server "+client.Base)
-	default:
-		return client, nil
+	if source := p.URLSource(f); source != "" {
+		return remote.Usage("%s names a server by its address, but \"%s\" works on the files of this machine: "+
+			"name their directory with --data instead", source, cmd.CommandPath())
 	}
-	return client, Confirm(cmd, "Go on with that server?")
+	return nil
 }

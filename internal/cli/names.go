@@ -20,14 +20,13 @@ var (
 	backupVerbs = []string{"help", "list", "now"}
 )
 
-// NamesNew declares that the first argument of a command may name something new. A person who gives a verb there is
-// asked.
+// NamesNew declares that the first argument of a command may name something new. A verb there needs consent.
 func NamesNew(cmd *cobra.Command) *cobra.Command {
 	cmd.Annotations = map[string]string{newName: ofAnything}
 	return cmd
 }
 
-// NamesBackup is [NamesNew] for the file of a backup. It refuses the likeliest verbs, also in a script.
+// NamesBackup is [NamesNew] for the file of a backup. It refuses the likeliest verbs, also with --yes.
 func NamesBackup(cmd *cobra.Command) *cobra.Command {
 	cmd.Annotations = map[string]string{newName: ofBackup}
 	return cmd

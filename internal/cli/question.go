@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -9,18 +10,19 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/internal/input"
+	"muster/internal/remote"
 	"muster/internal/terminal"
 )
 
 const yesFlag = "yes"
 
-// Asks declares that a command asks at a prompt [ACT-6], and says in its help when, such as "first" or "before it
+// Asks declares that a command needs consent [ACT-6], and says in its help when, such as "first" or "before it
 // changes a password".
 func Asks(cmd *cobra.Command, when string) *cobra.Command {
 	if cmd.Long == "" {
 		cmd.Long = cmd.Short + "."
 	}
-	cmd.Long += "\n\nAt a prompt, it asks " + when + "; --yes skips the question."
+	cmd.Long += "\n\nIt asks " + when + ". Without a terminal, give --yes."
 	return cmd
 }
 
@@ -30,33 +32,32 @@ func Yes(cmd *cobra.Command) bool {
 	return flag != nil && flag.Value.String() == "true"
 }
 
-// WillAsk reports whether [Confirm] asks.
-func WillAsk(cmd *cobra.Command) bool {
-	return !Yes(cmd) && terminal.CallerOf(cmd.InOrStdin()) == terminal.Person
-}
-
-// Confirm asks a person at a prompt, and returns an error unless the answer is yes. A script goes on.
+// Confirm gets consent: from --yes, or else from a question at the terminal. Without both, it fails, and shows the
+// question.
 func Confirm(cmd *cobra.Command, question string) error {
 	return ConfirmWith(cmd, func() (string, error) { return question, nil })
 }
 
-// ConfirmWith is [Confirm] for a question that takes requests, which a script is spared. An empty one is not asked.
+// ConfirmWith is [Confirm] for a question that takes requests, which --yes spares. An empty one needs no consent.
 func ConfirmWith(cmd *cobra.Command, question func() (string, error)) error {
-	if !WillAsk(cmd) {
+	if Yes(cmd) {
 		return nil
 	}
 	text, err := question()
 	if err != nil || text == "" {
 		return err
 	}
-	return Agree(cmd, text, "nothing was changed")
+	if !input.IsTerminal(cmd.InOrStdin()) {
+		return remote.Usage("nothing was changed, since there is no terminal for this question:\n%s\nTo agree, add --yes", text)
+	}
+	return Agree(cmd, text)
 }
 
-// Agree asks a question, also in a script. Unless the answer is yes, it returns an error that begins with otherwise.
-func Agree(cmd *cobra.Command, question, otherwise string) error {
+// Agree asks a question that --yes does not answer. It returns an error unless the answer is yes.
+func Agree(cmd *cobra.Command, question string) error {
 	answer, err := Ask(cmd, question+" [y/N] ")
 	if err == nil && !isYes(answer) {
-		err = fmt.Errorf("%s, since the answer was not yes", otherwise)
+		err = errors.New("nothing was changed, since the answer was not yes")
 	}
 	return err
 }

@@ -76,3 +76,13 @@ func FileOrStdin(path string, stdin io.Reader, max int64) ([]byte, error) {
 	}
 	return File(path, max)
 }
+
+// CheckSecretFile refuses a flag that should name the file with a secret, and names none. The error leaves out the
+// value, which is probably the secret [OPS-11]. other is another way to give the secret.
+func CheckSecretFile(flag, path, other string) error {
+	if _, err := os.Stat(path); err == nil || errors.Is(err, fs.ErrPermission) {
+		return nil
+	}
+	return fmt.Errorf("--%s names no file. It does not take the secret itself, which other users would see in the list "+
+		"of processes: save it in a file, or %s", flag, other)
+}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"io"
 	"strconv"
 	"strings"
 
@@ -36,7 +35,7 @@ func Flags(f *pflag.FlagSet) {
 				flag.DefValue = "" // as for lists
 			}
 		case "stringSlice", "uintSlice":
-			flag.Value = &listFlag{Value: flag.Value, SliceValue: flag.Value.(pflag.SliceValue), names: flag.Annotations[ofNames] != nil}
+			flag.Value = &listFlag{Value: flag.Value, SliceValue: flag.Value.(pflag.SliceValue), names: ofNames.Marks(flag)}
 			if flag.DefValue == "[]" {
 				flag.DefValue = "" // pflag leaves it out of the help for its own type alone
 			}
@@ -44,17 +43,30 @@ func Flags(f *pflag.FlagSet) {
 	})
 }
 
-// ofNames marks flags that are read by [ListOfNames].
-const ofNames = "muster of names"
+// Mark is a property of a flag.
+type Mark string
 
-// Names makes some flags of a command take lists of names, see [ListOfNames].
-func Names(f *pflag.FlagSet, flags ...string) {
+// Marks.
+const (
+	Clearable Mark = "muster clearable" // "--clear NAME" removes the value
+	Single    Mark = "muster single"    // a second, different value is refused
+	ofNames   Mark = "muster of names"  // read by [ListOfNames]
+)
+
+// Set marks some flags.
+func (m Mark) Set(f *pflag.FlagSet, flags ...string) {
 	for _, name := range flags {
-		if err := f.SetAnnotation(name, ofNames, []string{}); err != nil {
+		if err := f.SetAnnotation(name, string(m), []string{}); err != nil {
 			panic(err) // there is no such flag
 		}
 	}
 }
+
+// Marks reports whether a flag has the mark.
+func (m Mark) Marks(flag *pflag.Flag) bool { return flag.Annotations[string(m)] != nil }
+
+// Names makes some flags of a command take lists of names, see [ListOfNames].
+func Names(f *pflag.FlagSet, flags ...string) { ofNames.Set(f, flags...) }
 
 type wholeFlag struct{ pflag.Value }
 
@@ -138,35 +150,6 @@ func (l *listFlag) add(values []string) error {
 	return l.Replace(values)
 }
 
-// WarnOfRepeats makes a flag with a single value warn of a second, different one. The last one counts, for scripts
-// override their defaults in that way.
-func WarnOfRepeats(flag *pflag.Flag, warnings io.Writer) {
-	if _, list := flag.Value.(pflag.SliceValue); !list {
-		flag.Value = &singleFlag{flag.Value, flag, warnings}
-	}
-}
-
-type singleFlag struct {
-	pflag.Value
-	flag     *pflag.Flag
-	warnings io.Writer
-}
-
-// Set implements [pflag.Value].
-func (s *singleFlag) Set(text string) error {
-	first := s.String()
-	err := s.Value.Set(text)
-	if err == nil && s.flag.Changed && s.String() != first {
-		WarnOfRepeat(s.warnings, s.flag.Name, GivenTwice(first, s.String()))
-	}
-	return err
-}
-
-// WarnOfRepeat says that the last value of a flag counts.
-func WarnOfRepeat(warnings io.Writer, flag string, twice error) {
-	fmt.Fprintf(warnings, "Warning: --%s: %v. The last one counts.\n", flag, twice)
-}
-
 // GivenTwice is the error of something that has one value and was given two.
 func GivenTwice(first, second string) error {
 	return fmt.Errorf("given twice, as %q and as %q; keep one of them", first, second)
@@ -184,14 +167,13 @@ func SetAll(flag *pflag.Flag, values []string) error {
 // Kept says that a command left the value of a flag as it was, and how to remove that value.
 func Kept(flag *pflag.Flag, value string) string {
 	name := "--" + flag.Name
-	how := name + " '' removes it"
+	how := "--clear " + flag.Name + " removes it"
 	switch kind := flag.Value.Type(); {
+	case Clearable.Marks(flag):
 	case kind == "bool":
 		how = name + "=false turns it off"
 	case strings.HasPrefix(kind, "int"):
 		how = name + " 0 removes it"
-	case strings.HasPrefix(kind, "string") && kind != "string": // a list
-		how = name + " '' removes them"
 	case flag.DefValue != "":
 		how = name + " " + flag.DefValue + " sets the default"
 	}

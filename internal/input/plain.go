@@ -56,7 +56,7 @@ func CheckPlain(text string) error {
 
 // SetVariable gives a flag the value of an environment variable.
 func SetVariable(f *pflag.FlagSet, flag *pflag.Flag, value string) error {
-	if flag.Annotations[ofNames] == nil { // in a list of names, quotes are for those with a comma
+	if !ofNames.Marks(flag) { // in a list of names, quotes are for those with a comma
 		if err := CheckPlain(value); err != nil {
 			return err
 		}

@@ -54,6 +54,18 @@ func proxyFor(to *url.URL) proxy {
 	return p
 }
 
+// ProxyOf names the environment's proxy for an address, and its variable. It is "" for a direct connection.
+func ProxyOf(address string) string {
+	to, err := url.Parse(address)
+	if err != nil {
+		return ""
+	}
+	if p := proxyFor(to); p.url != nil && !p.malformed {
+		return p.String()
+	}
+	return ""
+}
+
 func isProxyAddress(text string) bool {
 	if !strings.Contains(text, "://") {
 		text = "http://" + text

@@ -19,6 +19,7 @@ import (
 
 	"muster/internal/input"
 	"muster/internal/pasted"
+	"muster/internal/web"
 )
 
 // Reach says to which addresses messages may go. Link-local ones, and those at which
@@ -170,6 +171,22 @@ func (t *Trust) Check() error {
 		return NewFault("trust.mode", "%q: expected system, ca, pinned or any", t.Mode)
 	}
 	return nil
+}
+
+// IsClearText reports whether a request to an address leaves this machine without TLS.
+func IsClearText(address string) bool {
+	u, err := url.Parse(address)
+	return err == nil && u.Scheme == "http" && !web.IsLoopback(u.Hostname())
+}
+
+// CheckSecret refuses an address that would get a secret without TLS [OPS-11], as a [Fault] of field. [TrustAny]
+// allows it: that mode lets the same people read the secret.
+func (t Trust) CheckSecret(field, address, secret string) error {
+	if t.Mode == TrustAny || !IsClearText(address) {
+		return nil
+	}
+	return NewFault(field, "%s has no TLS, so others on the network could read the %s: use https://, "+
+		"or trust any certificate (--trust-any) on a network that you trust", address, secret)
 }
 
 // checkCA keeps the certificates alone, as plain PEM. A private key that was

@@ -24,6 +24,7 @@ import (
 	"time"
 
 	"muster/internal/errno"
+	"muster/internal/outbound"
 	"muster/internal/web"
 )
 
@@ -68,6 +69,13 @@ var plainHTTP = &http.Client{
 	CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 }
 
+// directHTTP is plainHTTP with its own connections, and without a proxy.
+func directHTTP() *http.Client {
+	client, transport := *plainHTTP, http.DefaultTransport.(*http.Transport).Clone()
+	client.Transport, transport.Proxy = transport, nil
+	return &client
+}
+
 // Local is a client of a server that the caller has started, with the token in a file of its data directory.
 // It has its own connections, so a request never takes one that a former server at that address has closed.
 func Local(program, base, tokenFile string) (*Client, error) {
@@ -75,13 +83,8 @@ func Local(program, base, tokenFile string) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	c, err := (&Program{Name: program}).At(base, strings.TrimSpace(string(token)), "")
-	if err != nil {
-		return nil, err
-	}
-	own := *c.http
-	own.Transport = http.DefaultTransport.(*http.Transport).Clone()
-	c.http = &own
+	c := &Client{Base: strings.TrimSuffix(base, "/"), Token: strings.TrimSpace(string(token)), program: &Program{Name: program}, http: directHTTP()}
+	c.WaitFor(0)
 	return c, nil
 }
 
@@ -187,12 +190,20 @@ func (c *Client) read(body io.ReadCloser) (err error) {
 	return nil
 }
 
+// where is the server's address, with the file that has it or the proxy that leads to it.
+func (c *Client) where() string {
+	if c.source != "" {
+		return c.Base + " (from " + c.source + ")"
+	}
+	if proxy := outbound.ProxyOf(c.Base); proxy != "" {
+		return c.Base + " through " + proxy
+	}
+	return c.Base
+}
+
 // unreachable says why there was no answer.
 func (c *Client) unreachable(err error) error {
-	where := c.Base
-	if c.source != "" {
-		where += " (from " + c.source + ")"
-	}
+	where := c.where()
 	if errors.Is(err, errno.Refused) {
 		start := fmt.Sprintf("start it with \"%s serve\", or name another with --url or --data", c.program.Name)
 		if c.source != "" {
@@ -216,7 +227,7 @@ func (c *Client) unreachable(err error) error {
 func (c *Client) refused(answer *http.Response) error {
 	var p web.Problem
 	if json.Unmarshal(c.Raw, &p) != nil || !strings.HasPrefix(p.Type, web.ProblemPrefix) {
-		return fmt.Errorf("%s answered %s, and not as a muster does; check --url", c.Base, answer.Status)
+		return fmt.Errorf("%s answered %s, and not as a muster does; check --url", c.where(), answer.Status)
 	}
 	switch p.Status {
 	case http.StatusUnauthorized:

@@ -14,17 +14,35 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"strconv"
 	"strings"
 	"time"
 
+	"github.com/spf13/pflag"
+
 	"muster/internal/input"
+	"muster/internal/outbound"
 	"muster/internal/web"
 )
 
 // Flags are which server a command talks to, as its flags say.
 type Flags struct {
-	URL, Token, Data, CA string
-	DataGiven            bool // Data is no default
+	URL, Data, CA string
+	Token         string // a file
+	AllowHTTP     bool
+	DataGiven     bool // Data is no default
+}
+
+// Add declares the flags. server says whose address --url is, and data is the default directory.
+func (f *Flags) Add(flags *pflag.FlagSet, p *Program, server, data string) {
+	flags.StringVar(&f.URL, "url", "", "address of "+server+" ("+p.Env+"_URL; default: the one in the data directory)")
+	flags.StringVar(&f.Token, "token", "", "file with an API token "+
+		"(default: the token in "+p.Env+"_TOKEN, or else the machine's own token in the data directory)")
+	flags.StringVar(&f.CA, "ca", "", "PEM file with the certificate to trust "+
+		"("+p.Env+"_CA; default: the system's, and the one in the data directory)")
+	flags.BoolVar(&f.AllowHTTP, "allow-http", false, "send the token to another machine without TLS ("+p.Env+"_ALLOW_HTTP=true)")
+	flags.StringVar(&f.Data, "data", data, "data directory of a server on this machine "+
+		"("+p.Env+"_DATA; if the default has no server, the installed service's directory)")
 }
 
 // Connect finds the server and the token: by flag, by environment, or else in the data
@@ -60,9 +78,9 @@ func (e *missingError) Error() string { return e.text }
 // URLSource is the flag or variable that names the server's address, or "" if the data directory does.
 func (p *Program) URLSource(f Flags) string {
 	switch variable := p.Env + "_URL"; {
-	case input.Plain(f.URL) != "":
+	case f.URL != "":
 		return "--url"
-	case f.URL == "" && input.Variable(variable) != "":
+	case !f.DataGiven && input.Variable(variable) != "":
 		return variable
 	}
 	return ""
@@ -93,34 +111,57 @@ func (p *Program) Runs(data string) bool {
 
 func (p *Program) connect(f Flags) (*Client, error) {
 	env := func(name string) string { return input.Variable(p.Env + "_" + name) }
-	base, token, data := input.Plain(cmp.Or(f.URL, env("URL"))), input.Plain(cmp.Or(f.Token, env("TOKEN"))), ""
-	if base == "" {
-		data = p.Dir(f)
+	switch {
+	case f.URL != "" && f.DataGiven:
+		return nil, Usage("--url and --data both name a server: give one of them")
+	case f.DataGiven && env("URL") != "":
+		env = func(string) string { return "" } // the token and the certificate belong to that other server
 	}
-	c := &Client{Base: base, Token: token, program: p, http: plainHTTP}
-	var err error
+	c := &Client{Base: input.Plain(cmp.Or(f.URL, env("URL"))), Token: input.Plain(env("TOKEN")), program: p, http: plainHTTP}
 	ca := input.Path(cmp.Or(f.CA, env("CA")))
-	if ca == "" && base == "" {
-		ca = p.ownCertificate(data)
-	}
-	if base == "" {
-		if c.Base, err = p.readFile(data, p.URLFile); err != nil {
-			return nil, err
-		}
-		c.source = filepath.Join(data, p.URLFile)
-	} else if token == "" {
-		return nil, Usage("--url without a token: give --token or %s_TOKEN; \"%s token create\" on the server's machine makes one", p.Env, p.Name)
-	}
-	if token == "" {
-		if c.Token, err = p.readFile(data, p.TokenFile); err != nil {
+	var err error
+	if f.Token != "" {
+		if c.Token, err = p.readToken(input.Path(f.Token)); err != nil {
 			return nil, err
 		}
 	}
-	if err := c.check(); err != nil || ca == "" {
+	if c.Base == "" {
+		ca = cmp.Or(ca, p.ownCertificate(p.Dir(f)))
+		if err := c.findIn(p.Dir(f)); err != nil {
+			return nil, err
+		}
+	}
+	allowHTTP, _ := strconv.ParseBool(env("ALLOW_HTTP")) // the refusal says how to write it
+	if err := c.check(f.AllowHTTP || allowHTTP); err != nil || ca == "" {
 		return c, err
 	}
 	c.http, err = c.trusting(ca)
 	return c, err
+}
+
+// tokenFileMax bounds the file of --token, in bytes.
+const tokenFileMax = 4 << 10
+
+func (p *Program) readToken(path string) (string, error) {
+	if err := input.CheckSecretFile("token", path, "set "+p.Env+"_TOKEN"); err != nil {
+		return "", UsageError{err}
+	}
+	token, err := input.SecretFile(path, tokenFileMax)
+	if err == nil && input.Plain(token) == "" {
+		err = Usage("--token %s: the file is empty; \"%s token create\" makes a token", path, p.Name)
+	}
+	return input.Plain(token), err
+}
+
+// findIn takes the address, and the token if there is none yet, from a data directory. That server is on this
+// machine, so no proxy is used [OPS-11].
+func (c *Client) findIn(data string) (err error) {
+	p := c.program
+	c.source, c.http = filepath.Join(data, p.URLFile), directHTTP()
+	if c.Base, err = p.readFile(data, p.URLFile); err == nil && c.Token == "" {
+		c.Token, err = p.readFile(data, p.TokenFile)
+	}
+	return err
 }
 
 // ownCertificate is the file with the certificate of this machine's server, "" if there is none. Its key alone counts:
@@ -168,11 +209,20 @@ func privileged() string {
 	return "with sudo"
 }
 
-// check tells a wrong address before anything is sent to it.
-func (c *Client) check() error {
+// check finds a wrong address or token before anything is sent.
+func (c *Client) check(allowHTTP bool) error {
 	u, err := url.Parse(c.Base)
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.User != nil || u.RawQuery != "" {
-		return Usage("address %q of the admin API: expected http://host:port", c.Base)
+		return Usage("address %q of the admin API: expected https://host:port", c.Base)
+	}
+	p := c.program
+	if c.source == "" && c.Token == "" {
+		return Usage("--url without a token: give --token FILE or %s_TOKEN; \"%s token create\" on the server's machine makes one",
+			p.Env, p.Name)
+	}
+	if c.source == "" && !allowHTTP && outbound.IsClearText(c.Base) {
+		return Usage("%s has no TLS, so others on the network could read the token: use https://, "+
+			"or give --allow-http or %s_ALLOW_HTTP=true for a network that you trust", c.Base, p.Env)
 	}
 	if i := strings.IndexFunc(c.Token, func(r rune) bool { return r <= ' ' || r > '~' }); i >= 0 {
 		return Usage("the token has a %q in it, and no token does: copy it again, as one word", []rune(c.Token[i:])[0])
@@ -181,7 +231,7 @@ func (c *Client) check() error {
 	return nil
 }
 
-// trusting is plainHTTP for a server with a certificate from a file, or with one that is
+// trusting is the HTTP client for a server with a certificate from a file, or with one that is
 // signed by one of those.
 func (c *Client) trusting(path string) (*http.Client, error) {
 	data, err := input.File(path, input.PEMMax)
@@ -197,8 +247,8 @@ func (c *Client) trusting(path string) (*http.Client, error) {
 		return nil, err
 	}
 	t.host = u.Hostname()
-	client := *plainHTTP
-	transport := http.DefaultTransport.(*http.Transport).Clone()
+	client := *c.http
+	transport := cmp.Or(c.http.Transport, http.DefaultTransport).(*http.Transport).Clone()
 	transport.TLSClientConfig = &tls.Config{InsecureSkipVerify: true, VerifyConnection: t.verify, MinVersion: tls.VersionTLS12} // verify does it
 	client.Transport = transport
 	return &client, nil

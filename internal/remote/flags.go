@@ -104,7 +104,9 @@ func (t *TrustFlags) Add(f *pflag.FlagSet) {
 	f.StringVar(&t.ca, "trust-ca", "",
 		"PEM, .cer or .p7b file with the certificate that signed the server's (default: the system's root certificates)")
 	f.StringVar(&t.pin, "trust-sha256", "", "SHA-256 of the server's certificate; trust only this one")
-	f.BoolVar(&t.any, "trust-any", false, "trust any certificate; anybody on the network path can then read the password")
+	f.BoolVar(&t.any, "trust-any", false,
+		"trust any certificate, or an http:// address; anybody on the network path can then read the secret")
+	input.Clearable.Set(f, "trust-ca", "trust-sha256")
 }
 
 // Given says whether one of the flags was given.

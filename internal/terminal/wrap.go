@@ -1,3 +1,5 @@
+// Package terminal adapts a program to a terminal: it fits text and tables to the width, and shows progress. Output
+// that goes to a file or a pipe stays as it is.
 package terminal
 
 import (

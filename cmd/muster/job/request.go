@@ -49,7 +49,7 @@ type request struct {
 func (r *request) addFlags(cmd *cobra.Command) {
 	cmd.Annotations = map[string]string{owned: "yes"}
 	f := cmd.Flags()
-	f.StringVar(&r.key, "key", "", "license key, or a file with it ("+keyVariable+")")
+	f.StringVar(&r.key, "key", "", operator.KeyUsage)
 	f.StringVar(&r.use.Product, "product", "", "product code (default: the project's only product)")
 	f.Uint32Var(&r.use.Version, "product-version", 0, "major version, for a license that names versions")
 	f.StringVar(&r.use.Edition, "edition", "", "edition, for a license that names one")
@@ -106,7 +106,7 @@ func vendorRing(given []string) (*license.KeyRing, error) {
 		}
 	}
 	if ring.Empty() {
-		return nil, remote.Usage("--vendor-key is empty: give the key, or leave the flag out")
+		return nil, remote.Usage("--vendor-key names no key: give the key, or leave the flag out")
 	}
 	return ring, nil
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"muster/internal/cli"
 	"muster/internal/machine"
 	"muster/internal/remote"
 	"muster/license"
@@ -79,6 +80,7 @@ Own exit codes:
 	r.addFlags(cmd)
 	f := cmd.Flags()
 	f.SetInterspersed(false) // flags after the program are its own
+	cli.PassesArgs(cmd)
 	f.DurationVar(&r.wait, "wait", 0,
 		"how long to wait for a seat and for the server; 0s means not at all (default: only for a seat, without limit)")
 	f.BoolVar(&r.keepRunning, "keep-running", false, "let the program continue if the license is lost")

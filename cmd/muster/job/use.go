@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -17,8 +16,6 @@ import (
 	"muster/internal/input"
 	"muster/internal/remote"
 	"muster/internal/sdkspec/timing"
-	"muster/internal/spending"
-	"muster/internal/words"
 	"muster/license"
 	"muster/protocol"
 )
@@ -29,7 +26,6 @@ const creditTime = time.Minute
 // counter is one "muster use".
 type counter struct {
 	request
-	cmd    *cobra.Command
 	module string
 	count  uint32
 }
@@ -55,11 +51,10 @@ With another exit code, nothing was counted:
 	}
 	c.addFlags(cmd)
 	cmd.Flags().StringVar(&c.module, "module", "", "module that was used (default: none in particular)")
-	return cli.Asks(cmd, "before a new device takes a seat for a day or longer")
+	return cmd
 }
 
 func (c *counter) run(cmd *cobra.Command, args []string) error {
-	c.cmd = cmd
 	if len(args) > 0 {
 		count, err := input.WholeUpTo(args[0], protocol.MaxLineCount)
 		if err != nil {
@@ -122,12 +117,7 @@ func (c *counter) countFor(ctx context.Context, d device) error {
 		return err
 	}
 	isNew := s.Grant() == nil && !license.IsDeviceLicense(c.key)
-	if isNew {
-		err = c.confirmSeat(ctx, d)
-	}
-	if err == nil {
-		err = c.askServer(ctx, s)
-	}
+	err = c.askServer(ctx, s)
 	if err == nil {
 		if isNew {
 			c.noteKeptSeat(d, s.Grant())
@@ -140,25 +130,6 @@ func (c *counter) countFor(ctx context.Context, d device) error {
 		c.releaseUntrusted(d)
 	}
 	return err
-}
-
-// confirmSeat asks a person before a new device takes a seat for a day or longer [ACT-7].
-func (c *counter) confirmSeat(ctx context.Context, d device) error {
-	if d.person || !cli.WillAsk(c.cmd) {
-		return nil
-	}
-	items, _ := c.listItems(ctx, true) // the check-in explains a failure
-	var seats []string
-	for _, it := range spending.Candidates(items) {
-		if period := spending.Period(it.ChargeWay); period != "" {
-			seats = append(seats, fmt.Sprintf("of %s (%s free) for %s", it.Name, words.Number(it.Free), period))
-		}
-	}
-	if seats == nil {
-		return nil
-	}
-	question := "This home directory is a new device, which may take a seat " + strings.Join(seats, ", or ") + ". Go on?"
-	return cli.Agree(c.cmd, question, "nothing was counted")
 }
 
 func (c *counter) add(ctx context.Context, s *spool.Spool) error {

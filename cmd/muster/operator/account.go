@@ -140,7 +140,7 @@ func (a *connection) tokenCommands() *cobra.Command {
 	})
 	revoke := a.command("revoke TOKEN", "Revoke a token, named by its number", cobra.ExactArgs(1), func(s *session, args []string) error {
 		var list accounts.TokenList
-		if cli.WillAsk(s.cmd) {
+		if !cli.Yes(s.cmd) {
 			_ = s.call(http.MethodGet, remote.Path("tokens"), nil, &list) // it only adds the name
 		}
 		return s.remove(list.RevokeQuestion(args[0]), remote.Path("tokens", args[0]), "token %s is revoked", args[0])

@@ -113,14 +113,11 @@ func (s *session) confirmActivation(p *admin.ActivationPreview, in *admin.NewAct
 			return err
 		}
 	}
-	switch {
-	case p.NewKey != nil && in.Trust == "":
+	if p.NewKey != nil && in.Trust == "" {
 		in.Trust = p.NewKey.Fingerprint
 		return s.agreeToTrust(p.NewKey, otherwise)
-	case asksUnlessScript(s.cmd):
-		return cli.Agree(s.cmd, "Activate it for this server?", otherwise)
 	}
-	return nil
+	return cli.Confirm(s.cmd, "Activate license "+p.License+" for this server?")
 }
 
 func (a *connection) activationCommands() *cobra.Command {

@@ -11,6 +11,7 @@ import (
 	"muster/admin"
 	"muster/admin/alerts"
 	"muster/internal/cli"
+	"muster/internal/input"
 	"muster/internal/outbound"
 	"muster/internal/remote"
 )
@@ -189,6 +190,7 @@ func (a *connection) alertThresholds() *cobra.Command {
 	f.Uint64Var(&in.FailureDevicesMin, "failure-devices", 0, "minimum number of distinct devices for --failures")
 	f.UintSliceVar(&expiry, "expiry", nil, "days before an item expires; 0 means when it expires")
 	f.UintSliceVar(&runsOut, "runs-out", nil, "days before the quota is used up, if that is before the item expires")
+	input.Clearable.Set(f, "seats", "daily-seats", "uses", "overuse", "failures", "expiry", "runs-out")
 	return cmd
 }
 
@@ -258,6 +260,7 @@ func (a *connection) alertMail() *cobra.Command {
 	f.StringVar(&in.OAuth.TokenURL, "oauth-token-url", "", "log in with OAuth, for Microsoft 365: https://login.microsoftonline.com/TENANT/oauth2/v2.0/token; the password is the application's secret")
 	f.StringVar(&in.OAuth.ClientID, "oauth-client-id", "", "id of the application")
 	f.StringVar(&in.OAuth.Scope, "oauth-scope", "", "scope to ask for (default: that of Microsoft 365)")
+	input.Clearable.Set(f, "cc", "bcc", "user", "oauth-token-url", "oauth-client-id", "oauth-scope")
 	trust.Add(f)
 	return cli.Parent("mail", "Set or remove the mail server", set, a.removeAlertChannel("mail", "email"))
 }
@@ -305,7 +308,10 @@ func (a *connection) removeAlertChannel(channel, name string) *cobra.Command {
 }
 
 func (a *connection) alertPortal() *cobra.Command {
-	return a.command("portal URL", "Set the portal's address for links in messages; \"\" for the server's own", cobra.ExactArgs(1), func(s *session, args []string) error {
+	return a.command("portal URL|default", "Set the portal's address for links in messages", cobra.ExactArgs(1), func(s *session, args []string) error {
+		if args[0] == "default" {
+			args[0] = ""
+		}
 		return showAnswer(s, http.MethodPut, remote.Path("alerts", "portal"), &admin.AlertPortal{URL: args[0]}, func(t *table, v *admin.AlertPortal) { t.line("links in messages lead to %s", v.URL) })
 	})
 }

@@ -25,9 +25,8 @@ func TestBackupToFullDisk(t *testing.T) {
 	root := &cobra.Command{Use: "muster", SilenceUsage: true, SilenceErrors: true}
 	AddCommands(root)
 	cli.Finish(root, nil)
-	root.SetArgs([]string{"backup", "-", "--url", s.URL, "--token", "t"})
 	root.SetOut(fullDisk{})
-	err := root.ExecuteContext(t.Context())
+	_, err := cli.Execute(t.Context(), root, []string{"backup", "-", "--url", s.URL, "--token", "testdata/token"})
 	if !errors.Is(err, syscall.ENOSPC) || !strings.Contains(err.Error(), "free space, or name a file on another disk") || strings.Contains(err.Error(), "log") {
 		t.Errorf("%v", err)
 	}

@@ -139,17 +139,26 @@ func (s *session) newPassword(prompt string) (string, error) {
 	return first, err
 }
 
-// readPassword keeps a password out of the shell's history and the process list.
-func (s *session) readPassword(given string) (*string, error) {
-	if given != "-" {
-		return &given, nil
+// readPassword reads the flag --password: a file, or - for the standard input. After --clear, the flag is empty.
+func (s *session) readPassword(path string) (*string, error) {
+	var line string
+	var err error
+	switch path {
+	case "":
+		return &line, nil
+	case "-":
+		line, err = input.SecretLine(s.in)
+	default:
+		if err := input.CheckSecretFile("password", path, `give "--password -" and type it`); err != nil {
+			return nil, remote.UsageError{Err: err}
+		}
+		line, err = input.SecretFile(path, secretMax)
 	}
-	line, err := input.SecretLine(s.in)
 	if err != nil {
-		return nil, fmt.Errorf("--password -: %w", err)
+		return nil, fmt.Errorf("--password %s: %w", path, err)
 	}
 	if line == "" {
-		return nil, remote.Usage("--password -: the standard input is empty; give --password \"\" for none")
+		return nil, remote.Usage(`--password %s: the password is empty; to remove it, write "--clear password"`, path)
 	}
 	return &line, nil
 }

@@ -47,7 +47,7 @@ func TestLongList(t *testing.T) { // [OPS-3]
 		_ = json.NewEncoder(w).Encode(&page)
 	}))
 	defer s.Close()
-	list := []string{"project", "list", "--url", s.URL, "--token", "t"}
+	list := []string{"project", "list", "--url", s.URL, "--token", "testdata/token"}
 	out, err := run(t, list...)
 	if n := strings.Count(out, "2001-dock"); err != nil || n != projects || requests != 3 {
 		t.Errorf("%d projects are listed with %d requests, %v", n, requests, err)

@@ -126,7 +126,7 @@ func (a *connection) clusterJoinCommand() *cobra.Command {
 	var witness, standby bool
 	cmd := &cobra.Command{
 		Use: "join [INVITATION]", Short: "Join a cluster with an empty data directory; then start the server",
-		Args: cobra.MaximumNArgs(1),
+		Args: cobra.MaximumNArgs(1), PreRunE: onFiles,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := completeNode(&in); err != nil {
 				return err
@@ -258,7 +258,7 @@ const promoteCost = "A promotion is for a main or standby whose other node is lo
 func (a *connection) clusterPromoteCommand() *cobra.Command {
 	var loss time.Duration
 	cmd := a.command("promote", "Let this node serve alone: a standby, a main without its standby, or a diverged node", cobra.NoArgs, func(s *session, _ []string) error {
-		if err := s.confirmPromotion(); err != nil {
+		if err := cli.ConfirmWith(s.cmd, s.promotionQuestion); err != nil {
 			return err
 		}
 		var done admin.Promotion
@@ -273,22 +273,13 @@ func (a *connection) clusterPromoteCommand() *cobra.Command {
 			"A standby joins with --standby")
 	})
 	cmd.Flags().DurationVar(&loss, "loss", admin.LossDefault, "refuse if changes from a longer time than this could be lost")
-	return cli.Asks(cmd, "whether the other node is off and you accept the possible loss (a script needs --yes)")
+	return cli.Asks(cmd, "whether the other node is off and you accept the possible loss")
 }
 
-func (s *session) confirmPromotion() error {
-	if cli.Yes(s.cmd) {
-		return nil
-	}
+func (s *session) promotionQuestion() (string, error) {
 	var v admin.ClusterStatus
-	if err := s.call(http.MethodGet, remote.Path("cluster"), nil, &v); err != nil {
-		return err
-	}
-	cost := cmp.Or(v.Promotion, promoteCost)
-	if !cli.WillAsk(s.cmd) {
-		return fmt.Errorf("nothing was changed. %s To go on, run it again with --yes", cost)
-	}
-	return cli.Confirm(s.cmd, cost+" Promote this node?")
+	err := s.call(http.MethodGet, remote.Path("cluster"), nil, &v)
+	return cmp.Or(v.Promotion, promoteCost) + " Promote this node?", err
 }
 
 func (a *connection) clusterWaitCommand() *cobra.Command {
@@ -339,16 +330,14 @@ func (a *connection) clusterRecoverCommand() *cobra.Command {
 	var force bool
 	cmd := &cobra.Command{
 		Use: "recover", Short: "Continue with this node alone, after the others were lost or a backup was restored",
-		Args: cobra.NoArgs,
+		Args: cobra.NoArgs, PreRunE: onFiles,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			data, cost, next := existingDataDir(cmd, a.Data), recoverCost, "\n"+replica.CarryOver
 			if replica.IsRestored(data) {
 				cost, next = restoredCost, ""
 			}
-			if asksUnlessScript(cmd) {
-				if err := cli.Agree(cmd, cost+" Go on with "+data+" alone?", "nothing was changed"); err != nil {
-					return err
-				}
+			if err := cli.Confirm(cmd, cost+" Go on with "+data+" alone?"); err != nil {
+				return err
 			}
 			if err := completeNode(&in); err != nil {
 				return err
@@ -423,7 +412,7 @@ func (a *connection) clusterImportCommand() *cobra.Command {
 			}
 		})
 	})
-	return cli.Asks(cmd, "before an import that may lack uses (a script needs --yes)")
+	return cli.Asks(cmd, "before an import that may lack uses")
 }
 
 // importUses imports a file. One that may lack uses needs the operator's consent.
@@ -433,9 +422,6 @@ func (s *session) importUses(in *admin.Uncounted) (out admin.Brought, err error)
 	refusal, ok := errors.AsType[*web.Problem](err)
 	if !ok || refusal.Type != web.ProblemPrefix+admin.ProblemIncomplete {
 		return out, err
-	}
-	if !cli.Yes(s.cmd) && !cli.WillAsk(s.cmd) {
-		return out, fmt.Errorf("%w. To count what the file has, run it again with --yes", err)
 	}
 	if err := cli.Confirm(s.cmd, refusal.Detail+". Count what the file has?"); err != nil {
 		return out, err

@@ -17,7 +17,7 @@ import (
 	"muster/storage"
 )
 
-// Going on without the other nodes asks a person first, and no script. It names the cost: a node's recovery stops the
+// Going on without the other nodes needs consent. It names the cost: a node's recovery stops the
 // others, and that of a restored backup does not, also when it is repeated.
 func TestRecoverAsks(t *testing.T) {
 	for _, x := range []struct{ nodeFile, cost, last string }{
@@ -47,16 +47,15 @@ func mustAskToRecover(t *testing.T, data, cost, last string) {
 		in   io.Reader
 		yes  bool
 		want string // of the output; "": it asks
-	}{{terminal, false, ""}, {terminal, true, last}, {strings.NewReader(""), false, last}} {
+	}{{terminal, false, ""}, {terminal, true, last}, {strings.NewReader(""), true, last}} {
 		root := &cobra.Command{Use: "muster", SilenceUsage: true, SilenceErrors: true}
 		var out, asked strings.Builder
 		AddCommands(root)
 		cli.Finish(root, nil)
-		root.SetArgs([]string{"cluster", "recover", "--data", data, "--name", "a", "--address", "a:4809", fmt.Sprintf("--yes=%v", x.yes)})
 		root.SetIn(x.in)
 		root.SetOut(&out)
 		root.SetErr(&asked)
-		err := root.ExecuteContext(t.Context())
+		_, err := cli.Execute(t.Context(), root, []string{"cluster", "recover", "--data", data, "--name", "a", "--address", "a:4809", fmt.Sprintf("--yes=%v", x.yes)})
 		if (err != nil) != (x.want == "") || !strings.Contains(out.String(), x.want) {
 			t.Errorf("%+v: %q, %v", x, out.String(), err)
 		}

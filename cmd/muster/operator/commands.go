@@ -30,10 +30,7 @@ type connection struct {
 func AddCommands(root *cobra.Command) {
 	a := &connection{}
 	f := root.PersistentFlags()
-	f.StringVar(&a.URL, "url", "", "admin API of the server (MUSTER_URL; default: the address in the data directory)")
-	f.StringVar(&a.Token, "token", "", "token for the admin API (MUSTER_TOKEN; default: the machine's own token in the data directory)")
-	f.StringVar(&a.CA, "ca", "", "PEM file with the certificate to trust for the admin API (MUSTER_CA; default: the system's, and the one in the data directory)")
-	f.StringVar(&a.Data, "data", server.DataDefault, "data directory of a server on this machine (MUSTER_DATA; if the default has no server, the installed service's directory)")
+	a.Flags.Add(f, &program, "the admin API", server.DataDefault)
 	f.BoolVar(&a.json, "json", false, "print the result as JSON")
 	root.AddCommand(
 		a.importCommand(), a.activateCommand(), a.activationCommands(), a.licenseCommands(), a.itemCommands(), a.projectCommands(), a.deviceCommands(), a.deviceLicenseCommands(), a.keyCommand(),
@@ -81,9 +78,6 @@ func (a *connection) session(cmd *cobra.Command) (*session, error) {
 	s := &session{
 		client: client, ctx: cmd.Context(), cmd: cmd, json: a.json || formatOf(cmd) == "json",
 		in: cmd.InOrStdin(), out: cmd.OutOrStdout(), notice: terminal.Wrapping(cmd.ErrOrStderr()),
-	}
-	if a.json && s.wantsFile() {
-		cli.Warn(cmd, "--json is ignored, since --format is given")
 	}
 	client.Heard = s.tellAge
 	return s, nil

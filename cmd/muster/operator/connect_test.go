@@ -41,9 +41,9 @@ func TestUnreachable(t *testing.T) {
 		t.Fatal(err)
 	}
 	fails(t, false, "run this command on one of its servers", "status", "--data", witness)
-	fails(t, true, "without a token", "status", "--data", dir, "--url", closed)
-	fails(t, true, "expected http://host:port", "status", "--url", "10.0.0.5:48080", "--token", "t")
-	fails(t, true, "expected http://host:port", "status", "--url", "http://user@10.0.0.5", "--token", "t")
+	fails(t, true, "without a token", "status", "--url", closed)
+	fails(t, true, "expected https://host:port", "status", "--url", "10.0.0.5:48080", "--token", "testdata/token")
+	fails(t, true, "expected https://host:port", "status", "--url", "http://user@10.0.0.5", "--token", "testdata/token")
 	if os.Getuid() == 0 {
 		return // whom no permission is denied
 	}
@@ -70,19 +70,19 @@ func TestOtherServer(t *testing.T) {
 	}
 	for want, answer := range answers {
 		s := httptest.NewServer(answer)
-		fails(t, false, want, "status", "--url", s.URL, "--token", "t")
+		fails(t, false, want, "status", "--url", s.URL, "--token", "testdata/token")
 		s.Close()
 	}
 	plain := httptest.NewServer(http.NotFoundHandler())
 	defer plain.Close()
-	fails(t, false, "check the address", "status", "--url", "https"+strings.TrimPrefix(plain.URL, "http"), "--token", "t")
+	fails(t, false, "check the address", "status", "--url", "https"+strings.TrimPrefix(plain.URL, "http"), "--token", "testdata/token")
 }
 
 // All clones are served again only by who says so.
 func TestClearNoClone(t *testing.T) {
 	s := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { t.Errorf("request %s", r.URL) }))
 	defer s.Close()
-	fails(t, true, "name one device", "device", "clear-clone", "--all=false", "--url", s.URL, "--token", "t")
+	fails(t, true, "name one device", "device", "clear-clone", "--all=false", "--url", s.URL, "--token", "testdata/token")
 }
 
 // A token from a file or a secret store has a line end behind it.
@@ -98,12 +98,17 @@ func TestTokenWithLineEnd(t *testing.T) {
 		t.Setenv("MUSTER_TOKEN", token)
 		fails(t, false, "404 Not Found", "status")
 		t.Setenv("MUSTER_TOKEN", "")
-		fails(t, false, "404 Not Found", "status", "--token", token)
+		file := filepath.Join(t.TempDir(), "token")
+		if err := os.WriteFile(file, []byte(token), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		fails(t, false, "404 Not Found", "status", "--token", file)
 	}
 	for _, token := range got {
 		if token != "Bearer secret" {
 			t.Errorf("the server gets %q", token)
 		}
 	}
-	fails(t, true, "the token has a ' ' in it", "status", "--token", "sec ret")
+	t.Setenv("MUSTER_TOKEN", "sec ret")
+	fails(t, true, "the token has a ' ' in it", "status")
 }

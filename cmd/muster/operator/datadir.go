@@ -5,6 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"muster/internal/cli"
 	"muster/internal/input"
 )
 
@@ -16,6 +17,9 @@ func dataDir(cmd *cobra.Command, flag string) string {
 	}
 	return cmp.Or(input.Variable("MUSTER_DATA"), flag)
 }
+
+// onFiles runs before a command that works on a data directory, and asks no server.
+func onFiles(cmd *cobra.Command, _ []string) error { return cli.RefuseURL(cmd, &program) }
 
 // existingDataDir is the data directory that a command without a server changes.
 func existingDataDir(cmd *cobra.Command, flag string) string {

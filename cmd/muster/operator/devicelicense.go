@@ -57,7 +57,7 @@ func (a *connection) issueDeviceLicenseCommand() *cobra.Command {
 	f.Uint64Var(&in.Uses, "uses", 0, "scans or pages that the device gets")
 	f.Uint32Var(&in.Instances, "instances", 0, "number of instances, for a concurrent-instance item (default: 1)")
 	f.StringVar(&in.Label, "label", "", "what people call the device")
-	return cli.Asks(cmd, "first (a script needs --yes)")
+	return cli.Asks(cmd, "first")
 }
 
 func (s *session) confirmDeviceLicense(in *admin.NewDeviceLicense) error {
@@ -73,12 +73,8 @@ func (s *session) confirmDeviceLicense(in *admin.NewDeviceLicense) error {
 	if !l.CountsFrom.IsZero() {
 		takes += ", counts in the period from " + itemwords.FirstDay(l.CountsFrom.Unix())
 	}
-	takes = "license " + takes + ", and can't be taken back"
 	s.warnOfUnknownMachine(&l)
-	if !s.canAsk() {
-		return fmt.Errorf("nothing was issued: the %s; add --yes to agree", takes)
-	}
-	return cli.Agree(s.cmd, "The "+takes+". Issue it?", "nothing was issued")
+	return cli.Confirm(s.cmd, "The license "+takes+", and can't be taken back. Issue it?")
 }
 
 func (s *session) warnOfUnknownMachine(l *admin.DeviceLicense) {

@@ -100,17 +100,15 @@ func (a *connection) countUseCommand() *cobra.Command {
 			t.row("use is counted by device", is.Enabled)
 		})
 	})
-	return cli.Asks(cmd, "before it deletes (a script needs --yes)")
+	return cli.Asks(cmd, "before it deletes")
 }
 
 func (s *session) agreeToCountUse(setting string) error {
 	switch {
 	case setting != "on" && setting != "off":
 		return remote.Usage("%q is no setting: say on or off", setting)
-	case setting == "on" || cli.Yes(s.cmd):
+	case setting == "on":
 		return nil
-	case !s.canAsk():
-		return remote.Usage("off deletes the stored use of all devices: add --yes to confirm")
 	}
-	return cli.Agree(s.cmd, "Delete the stored use of all devices, and stop counting it?", "nothing was changed")
+	return cli.Confirm(s.cmd, "Delete the stored use of all devices, and stop counting it?")
 }

@@ -26,11 +26,10 @@ func runBoth(t *testing.T, args ...string) (out, beside string, err error) {
 	AddCommands(root)
 	cli.Finish(root, nil)
 	var stdout, stderr bytes.Buffer
-	root.SetArgs(args)
 	root.SetIn(strings.NewReader(""))
 	root.SetOut(&stdout)
 	root.SetErr(&stderr)
-	err = root.ExecuteContext(t.Context())
+	_, err = cli.Execute(t.Context(), root, args)
 	return stdout.String(), stderr.String(), err
 }
 

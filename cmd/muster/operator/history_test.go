@@ -21,7 +21,7 @@ func TestCommandsShowLostHistory(t *testing.T) { // [SOLD-5]
 		s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			_, _ = io.WriteString(w, c.answer)
 		}))
-		out, beside, err := runBoth(t, append(strings.Fields(c.command), "--url", s.URL, "--token", "t")...)
+		out, beside, err := runBoth(t, append(strings.Fields(c.command), "--url", s.URL, "--token", "testdata/token")...)
 		if err != nil || !strings.Contains(out+beside, c.want) {
 			t.Errorf("%s: got %q, %v; want %q", c.command, out+beside, err, c.want)
 		}

@@ -35,7 +35,7 @@ func TestImportAsksBeforeALoss(t *testing.T) {
 		"from the vendor": {"activation import 1", "n\n", []string{loss}, true, false},
 		"--yes":           {"import --yes " + file, "n\n", []string{loss}, false, true},
 		"no loss":         {"import " + file, "n\n", nil, false, true},
-		"a script":        {"import " + file, "", []string{loss}, false, true},
+		"a script":        {"import " + file, "", []string{loss}, false, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var imported atomic.Bool
@@ -56,8 +56,7 @@ func TestImportAsksBeforeALoss(t *testing.T) {
 			var stderr bytes.Buffer
 			root.SetOut(io.Discard)
 			root.SetErr(&stderr)
-			root.SetArgs(append(strings.Fields(c.command), "--url", s.URL, "--token", "t"))
-			err := root.ExecuteContext(t.Context())
+			_, err := cli.Execute(t.Context(), root, append(strings.Fields(c.command), "--url", s.URL, "--token", "testdata/token"))
 			asked := strings.Contains(stderr.String(), "[y/N]")
 			warned := strings.Contains(stderr.String(), "warning: "+loss)
 			if asked != c.asks || warned != (c.losses != nil) || imported.Load() != c.imports {

@@ -32,9 +32,6 @@ func (a *connection) licenseCommands() *cobra.Command {
 	})
 	var text bool
 	show := a.command("show LICENSE", "Show an imported license file", cobra.ExactArgs(1), func(s *session, args []string) error {
-		if text && s.json {
-			cli.Warn(s.cmd, "--json is ignored, since --text is given")
-		}
 		if text {
 			return s.printed(remote.Path("license-files", args[0], "text"))
 		}

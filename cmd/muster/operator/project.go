@@ -91,7 +91,7 @@ type projectFlags struct {
 func (f *projectFlags) bind(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.StringVar(&f.name, "name", "", "name of the project")
-	flags.StringVar(&f.password, "password", "", "session password; \"-\" reads it from standard input, \"\" removes it")
+	flags.StringVar(&f.password, "password", "", "file with the session password, or - for the standard input")
 	flags.StringVar(&f.grace, "password-grace", "",
 		"how long the old password stays valid, such as 7d or 12h; 0s alone ends all old passwords now")
 	flags.BoolVar(&f.disable, "disable", false, "refuse devices of this project (error 162)")
@@ -101,7 +101,7 @@ func (f *projectFlags) bind(cmd *cobra.Command) {
 	flags.BoolVar(&f.deviceLabels, "device-labels", false, "let applications send a label of their device, such as its host name; =false deletes what they sent")
 	flags.BoolVar(&f.borrowing, "borrowing", false, "let applications borrow seats where the license allows it, as new projects do; =false forbids it")
 	flags.BoolVar(&f.isDefault, "default", false, "make this the default project of its organization")
-	flags.StringSliceVar(&f.items, "items", nil, "all items of the project, by name or LICENSE/ITEM, in usage order; \"\" removes all")
+	flags.StringSliceVar(&f.items, "items", nil, "all items of the project, by name or LICENSE/ITEM, in usage order")
 	flags.BoolVar(&f.defaultWay, "default-order", false, "restore the default usage order")
 	f.validation.bind(flags)
 	f.shares.bind(flags)
@@ -182,6 +182,7 @@ func (a *connection) editProjectCommand() *cobra.Command {
 		return s.editProject(args[0], &in)
 	})
 	f.bind(cmd)
+	input.Clearable.Set(cmd.Flags(), "password", "items", "allow", "domain", "application", "process")
 	return cli.Asks(cmd, "before it changes a password, ends its grace or deletes labels")
 }
 
@@ -334,9 +335,9 @@ type validationFlags struct {
 
 // bind takes values as they are: a process name may have a comma in it.
 func (f *validationFlags) bind(flags *pflag.FlagSet) {
-	flags.StringArrayVar(&f.domains, "domain", nil, "website domain that may use the project, such as example.com or *.example.com; repeat for more, \"\" removes all")
-	flags.StringArrayVar(&f.applications, "application", nil, "id of a mobile application that may use the project; repeat for more, \"\" removes all")
-	flags.StringArrayVar(&f.processes, "process", nil, "name of a process that may use the project; repeat for more, \"\" removes all")
+	flags.StringArrayVar(&f.domains, "domain", nil, "website domain that may use the project, such as example.com or *.example.com; repeat for more")
+	flags.StringArrayVar(&f.applications, "application", nil, "id of a mobile application that may use the project; repeat for more")
+	flags.StringArrayVar(&f.processes, "process", nil, "name of a process that may use the project; repeat for more")
 	flags.BoolVar(&f.none, "no-validation", false, "allow every application to use the project")
 }
 

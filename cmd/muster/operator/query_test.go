@@ -29,10 +29,10 @@ func TestQueries(t *testing.T) {
 		{"statistics --zone UTC --format spreadsheet", "format=spreadsheet", "\xff\xfea\x00"},
 		{"records p reports --format spreadsheet", "format=spreadsheet", "\xff\xfea\x00"},
 	} {
-		out, err := run(t, append(strings.Fields(row.line), "--url", s.URL, "--token", "t")...)
+		out, err := run(t, append(strings.Fields(row.line), "--url", s.URL, "--token", "testdata/token")...)
 		if last := asked[len(asked)-1]; err != nil || !strings.Contains(last, row.want) || !strings.HasPrefix(out, row.out) {
 			t.Errorf("%s: it asks %s and prints %q, %v", row.line, last, out, err)
 		}
 	}
-	fails(t, true, "--from: \"tomorrow\" is not a day", "statistics", "--from", "tomorrow", "--url", s.URL, "--token", "t")
+	fails(t, true, "--from: \"tomorrow\" is not a day", "statistics", "--from", "tomorrow", "--url", s.URL, "--token", "testdata/token")
 }

@@ -5,25 +5,15 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/spf13/cobra"
-
 	"muster/admin"
 	"muster/internal/cli"
 	"muster/internal/input"
 	"muster/internal/remote"
-	"muster/internal/terminal"
 	"muster/internal/words"
 )
 
-// canAsk says whether the input is a terminal. A question whose only alternative is a refusal is asked there, also
-// in a script.
+// canAsk reports whether the input is a terminal.
 func (s *session) canAsk() bool { return input.IsTerminal(s.in) }
-
-// asksUnlessScript is [cli.WillAsk] that also asks where the system can't tell a script from a person. It is for
-// commands that every release has stopped at a terminal.
-func asksUnlessScript(cmd *cobra.Command) bool {
-	return !cli.Yes(cmd) && terminal.CallerOf(cmd.InOrStdin()) != terminal.Script
-}
 
 // agreeToTrust asks whether a vendor's key is to be trusted [LINK-0]. A script learns which flag it needs.
 func (s *session) agreeToTrust(key *admin.NewKey, otherwise string) error {
@@ -35,7 +25,7 @@ func (s *session) agreeToTrust(key *admin.NewKey, otherwise string) error {
 		return fmt.Errorf("%s: its key is not trusted here. %s If that is your vendor's fingerprint, add --trust %s",
 			otherwise, signed, key.Fingerprint)
 	}
-	return cli.Agree(s.cmd, signed+"\nTrust this vendor and continue?", otherwise)
+	return cli.Agree(s.cmd, signed+"\nTrust this vendor and continue?")
 }
 
 // confirmProject asks about a project by its name, since the command line may have its id.

@@ -33,7 +33,7 @@ func restoreCommand() *cobra.Command {
 	var replace bool
 	cmd := &cobra.Command{
 		Use: "restore FILE", Short: "Verify a backup and restore it into a data directory; \"-\" is the standard input",
-		Args: cobra.ExactArgs(1),
+		Args: cobra.ExactArgs(1), PreRunE: onFiles,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			opt, err := o.options()
 			if err != nil {
@@ -192,7 +192,7 @@ func recoverCommand() *cobra.Command {
 	var accept bool
 	cmd := &cobra.Command{
 		Use: "recover", Short: "Start again with empty counts after the journal was lost, if there is no backup",
-		Args: cobra.NoArgs,
+		Args: cobra.NoArgs, PreRunE: onFiles,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if !accept {
 				return remote.Usage("all counts, projects and devices of this server are gone after this: restore a backup if there is one, else give --accept-loss")

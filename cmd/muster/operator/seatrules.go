@@ -23,7 +23,7 @@ type seatRuleFlags struct {
 
 func (f *seatRuleFlags) bind(flags *pflag.FlagSet) {
 	flags.StringArrayVar(&f.allow, "allow", nil, "who may use the project, such as anna@* or *@build-*; repeat for "+
-		"the whole list, \"\" allows all; needs --device-labels")
+		"the whole list; needs --device-labels")
 	flags.StringVar(&f.idle, "idle", "",
 		"time without use, such as 30m, after which a floating seat goes to a device that waits; 0s: never")
 	flags.BoolVar(&f.showHolders, "show-holders", false,

@@ -42,7 +42,7 @@ Names are shown if the operator allows it: muster project edit PROJECT --show-ho
 			return writeSeats(cmd.OutOrStdout(), list)
 		},
 	}
-	cmd.Flags().StringVar(&key, "key", "", "license key, or a file with it (MUSTER_LICENSE_KEY)")
+	cmd.Flags().StringVar(&key, "key", "", KeyUsage)
 	cmd.Flags().StringVar(&o.Product, "product", "", "only the items of this product")
 	return cmd
 }

@@ -146,7 +146,7 @@ func certificateCommands() *cobra.Command {
 		Long: `renew replaces the certificate that the server made for itself, with the same key. The server uses the new one within
 seconds. Clients that trust a copy of admin.crt need a copy of the new one; "muster" on other machines checks the key and
 keeps working.`,
-		Args: cobra.NoArgs,
+		Args: cobra.NoArgs, PreRunE: onFiles,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			path := program.Dir(remote.Flags{Data: data, DataGiven: cmd.Flags().Changed("data")})
 			if !program.Runs(path) {

@@ -40,7 +40,7 @@ func TestSetKeepsOthers(t *testing.T) {
 	check := func(got, want any, args ...string) {
 		t.Helper()
 		var err error
-		if _, beside, err = runBoth(t, append(args, "--url", s.URL, "--token", "t")...); err != nil {
+		if _, beside, err = runBoth(t, append(args, "--url", s.URL, "--token", "testdata/token")...); err != nil {
 			t.Errorf("%q: %v", args, err)
 			return
 		}
@@ -49,32 +49,32 @@ func TestSetKeepsOthers(t *testing.T) {
 		}
 	}
 	kept := admin.NewAlertMail{Host: "new", Port: 2525, TLS: mail.TLS, Trust: pinned, From: mail.From, To: mail.To, User: mail.User, OAuth: mail.OAuth}
-	check(&admin.NewAlertMail{}, &kept, "alerts", "mail", "set", "--host", "new", "--cc", "")
+	check(&admin.NewAlertMail{}, &kept, "alerts", "mail", "set", "--host", "new", "--clear", "cc")
 	says := func(want ...string) {
 		t.Helper()
 		if want := strings.Join(want, "\n") + "\n"; beside != want {
 			t.Errorf("it says\n%swant\n%s", beside, want)
 		}
 	}
-	says("oauth-client-id: id, as before; --oauth-client-id '' removes it", "port: 2525, as before; --port 0 removes it",
-		"tls: tls, as before; --tls starttls sets the default", "user: u, as before; --user '' removes it",
-		"trust-sha256: 00, as before; --trust-sha256 '' removes it")
+	says("oauth-client-id: id, as before; --clear oauth-client-id removes it", "port: 2525, as before; --port 0 removes it",
+		"tls: tls, as before; --tls starttls sets the default", "user: u, as before; --clear user removes it",
+		"trust-sha256: 00, as before; --clear trust-sha256 removes it")
 	other := kept
 	other.Host, other.CC, other.Port, other.TLS, other.Trust = "old", mail.CC, 0, outbound.StartTLS, outbound.Trust{Mode: outbound.TrustAny}
 	check(&admin.NewAlertMail{}, &other, "alerts", "mail", "set", "--tls", "starttls", "--trust-any")
 
 	check(&admin.NewAlertWebhook{}, &admin.NewAlertWebhook{URL: "https://new", Trust: pinned, Audit: true}, "alerts", "webhook", "set", "https://new")
-	says("audit: true, as before; --audit=false turns it off", "trust-sha256: 00, as before; --trust-sha256 '' removes it")
+	says("audit: true, as before; --audit=false turns it off", "trust-sha256: 00, as before; --clear trust-sha256 removes it")
 	check(&admin.NewAlertWebhook{}, &admin.NewAlertWebhook{URL: "https://new", Trust: pinned}, "alerts", "webhook", "set", "https://new", "--audit=false")
 
 	want := admin.NewSignOn{Settings: signOn.Settings}
 	want.Issuer, want.Admins = "https://new", []string{"it", "ops"}
 	check(&admin.NewSignOn{}, &want, "sign-on", "set", "https://new", "--admins", "it,ops")
-	says("groups-claim: roles, as before; --groups-claim '' removes it", "name-claim: email, as before; --name-claim '' removes it",
-		"scopes: groups, as before; --scopes '' removes them", "viewers: Sales, EMEA, as before; --viewers '' removes them",
-		"trust-sha256: 00, as before; --trust-sha256 '' removes it")
+	says("groups-claim: roles, as before; --clear groups-claim removes it", "name-claim: email, as before; --clear name-claim removes it",
+		"scopes: groups, as before; --clear scopes removes it", "viewers: Sales, EMEA, as before; --clear viewers removes it",
+		"trust-sha256: 00, as before; --clear trust-sha256 removes it")
 	want.Admins, want.Scopes, want.NameClaim = signOn.Admins, nil, ""
-	check(&admin.NewSignOn{}, &want, "sign-on", "set", "https://new", "--scopes", "", "--name-claim", "")
+	check(&admin.NewSignOn{}, &want, "sign-on", "set", "https://new", "--clear", "scopes", "--clear", "name-claim")
 
 	want.GroupsClaim, want.Viewers, want.Trust = "", nil, outbound.Trust{}
 	signOn.Settings = want.Settings

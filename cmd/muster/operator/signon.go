@@ -77,6 +77,7 @@ func (a *connection) setSignOnCommand() *cobra.Command {
 	f.StringVar(&in.GroupsClaim, "groups-claim", "", "claim with the groups (default groups)")
 	input.Names(f, "admins", "viewers")
 	f.StringSliceVar(&in.Scopes, "scopes", nil, "scopes to ask for beside openid, profile and email")
+	input.Clearable.Set(f, "admins", "viewers", "name-claim", "groups-claim", "scopes")
 	trust.Add(f)
 	return cmd
 }

@@ -82,7 +82,7 @@ Away from the server, give the license key or its file, --product and --vendor-k
 	input.Names(f, "vendor-key")
 	f.Uint32Var(&t.uses, "uses", 1, "uses to report; 0 for none")
 	f.BoolVar(&t.release, "release", false, "give the seat back at the end")
-	return cli.Asks(cmd, "before it takes a seat for a day or longer, or uses up a quota")
+	return cli.Asks(cmd, "first, and says what the try spends")
 }
 
 // licenseKeyIn is the text of the file that an argument names, or else the argument if it is meant as a license key or a

@@ -12,5 +12,5 @@ func TestLicenseKeyIn(t *testing.T) {
 	if key, err := licenseKeyIn("100200300-muster1"); key != "" || err != nil {
 		t.Errorf("a project: %q, %v", key, err)
 	}
-	fails(t, false, "copy it again as a whole", "device", "try", ` "MUSTER1abc" `, "--url", "http://127.0.0.1:1", "--token", "t")
+	fails(t, false, "copy it again as a whole", "device", "try", ` "MUSTER1abc" `, "--url", "http://127.0.0.1:1", "--token", "testdata/token")
 }

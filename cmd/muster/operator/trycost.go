@@ -1,6 +1,7 @@
 package operator
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,69 +19,68 @@ import (
 
 const freeCheck = `"muster check" tests a license key and spends nothing`
 
-// announce says what a try will spend, and asks a person before it takes a seat for long [ACT-7].
+// announce says what a try will spend, and gets consent [ACT-7].
 func (t *trial) announce(cmd *cobra.Command) error {
-	costs, lasting, err := t.costs(cmd.Context())
-	cost := strings.Join(costs, ", or ")
-	switch {
-	case err != nil || cost == "":
+	costs, err := t.costs(cmd.Context())
+	if err != nil {
 		return err
-	case lasting && cli.WillAsk(cmd):
-		return cli.Agree(cmd, fmt.Sprintf("This try %s. %s. Go on?", cost, freeCheck), "nothing was spent")
 	}
-	_, err = fmt.Fprintf(terminal.Wrapping(cmd.ErrOrStderr()), "note: this try %s; %s\n", cost, freeCheck)
-	return err
+	cost := cmp.Or(strings.Join(costs, ", or "), "checks in as a new device")
+	if cli.Yes(cmd) && costs != nil {
+		fmt.Fprintf(terminal.Wrapping(cmd.ErrOrStderr()), "note: this try %s; %s\n", cost, freeCheck)
+	}
+	return cli.Confirm(cmd, fmt.Sprintf("This try %s. %s. Go on?", cost, freeCheck))
 }
 
-func (t *trial) costs(ctx context.Context) (costs []string, lasting bool, err error) {
+func (t *trial) costs(ctx context.Context) ([]string, error) {
 	list, err := sdk.Seats(ctx, sdk.SeatsOptions{LicenseKey: t.key, Product: t.use.Product})
 	switch {
 	case errors.Is(err, sdk.ErrNoAnswer):
-		return nil, false, err
+		return nil, err
 	case err != nil: // the check-in explains a refusal better
-		return nil, false, nil
+		return nil, nil
 	}
 	return t.costsOf(spending.Candidates(list.Items))
 }
 
 // costsOf lists what a try spends of each item that may serve it. It refuses a release that can't succeed.
-func (t *trial) costsOf(items []sdk.ItemSeats) (costs []string, lasting bool, err error) {
+func (t *trial) costsOf(items []sdk.ItemSeats) (costs []string, err error) {
 	for _, item := range items {
-		cost, lasts := t.costOf(&item)
-		if t.release && lasts && item.HasSeats() && t.session != nil {
+		cost := t.costOf(&item)
+		if t.release && item.ChargeWay.Period() > 0 && item.HasSeats() && t.session != nil {
 			seats, err := t.session.seatsOf(item.Name)
 			if err != nil {
-				return nil, false, err
+				return nil, err
 			}
 			if seats.ReleasesCount && seats.FreeLeft == 0 && len(items) == 1 {
-				return nil, false, fmt.Errorf("nothing was spent: %s allows no more seats to be given back now, "+
+				return nil, fmt.Errorf("nothing was spent: %s allows no more seats to be given back now, "+
 					"so this try would keep one for %s; %s", item.Name, spending.Period(item.ChargeWay), freeCheck)
 			}
-			cost, lasts = releaseCost(&item, &seats.Freeing), seats.ReleasesCount
+			cost = releaseCost(&item, &seats.Freeing)
 		}
 		if cost != "" {
-			costs, lasting = append(costs, cost), lasting || lasts
+			costs = append(costs, cost)
 		}
 	}
-	return costs, lasting, nil
+	return costs, nil
 }
 
 // costOf is what a try spends of an item, or "" for nothing.
-func (t *trial) costOf(item *sdk.ItemSeats) (cost string, lasting bool) {
+func (t *trial) costOf(item *sdk.ItemSeats) string {
 	period, free := spending.Period(item.ChargeWay), words.Number(item.Free)
 	seat := fmt.Sprintf("takes a seat of %s (%s free)", item.Name, free)
 	switch {
 	case item.ChargeWay.Metered() && t.uses > 0:
 		uses := words.Plural(t.uses, "use", "uses")
-		return fmt.Sprintf("counts %s on %s (%s left)", uses, item.Name, free), uint64(t.uses) >= item.Free
+		return fmt.Sprintf("counts %s on %s (%s left)", uses, item.Name, free)
 	case !item.HasSeats() || t.release && period == "":
-		return "", false
+		return ""
 	case period == "":
-		return seat + " until its grant ends", false
+		return seat + " until its grant ends"
 	case t.release:
-		return seat + ", and keeps it for " + period + " if the license allows no more releases", true
+		return seat + ", and keeps it for " + period + " if the license allows no more releases"
 	}
-	return seat + " for " + period, true
+	return seat + " for " + period
 }
 
 // releaseCost is costOf for a seat that is given back, where the server has told whether that counts [DEV-6].

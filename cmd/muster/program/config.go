@@ -62,7 +62,7 @@ func (c *serveConfig) flags(f *pflag.FlagSet) {
 	f.StringSliceVar(&c.Presets.LicenseFiles, "license-file", nil, "license file, file with an activation link, or "+
 		"folder of them; imported at the start and when it changes, unless it permits less than before")
 	f.StringSliceVar(&c.Presets.Links, "activation-link", nil,
-		"link with which the server activates a license; it is never moved from another server")
+		"link with which the server activates a license; it is never moved from another server; not as a flag")
 	f.StringSliceVar(&c.Presets.Trust, "trust", nil, "fingerprint of a vendor key to trust in --license-file")
 	f.StringSliceVar(&c.Presets.Addresses, "device-address", nil,
 		`address for license keys, such as tcp://licenses.example.com:4808 (default: see "muster address")`)
@@ -118,6 +118,10 @@ func (c *serveConfig) flags(f *pflag.FlagSet) {
 // the config file, and checks everything: the error lists every fault.
 func (c *serveConfig) complete(f *pflag.FlagSet) error {
 	var faults []error
+	if f.Changed("activation-link") { // [OPS-11]
+		faults = append(faults, errors.New("--activation-link: other users would see the link in the list of processes; "+
+			"set MUSTER_ACTIVATION_LINK, or activation-link in the settings file"))
+	}
 	f.VisitAll(func(flag *pflag.Flag) {
 		value, ok := os.LookupEnv(envName(flag.Name))
 		if ok && !flag.Changed {

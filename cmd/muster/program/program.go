@@ -61,10 +61,9 @@ func versionCommand() *cobra.Command {
 // Run executes one command line and returns the exit code.
 func Run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	root := Root()
-	root.SetArgs(args)
 	root.SetOut(stdout)
 	root.SetErr(stderr)
-	cmd, err := root.ExecuteContextC(ctx)
+	cmd, err := cli.Execute(ctx, root, args)
 	if err == nil {
 		return ExitOK
 	}

@@ -275,9 +275,7 @@ func changeAccount(x *Request) error {
 }
 
 func (x *Request) putAccount(name, notice string) error {
-	in := accounts.AccountChange{
-		Role: accounts.Role(x.field("role")), Password: x.field("password"), Reset: x.field("reset") != "",
-	}
+	in := accounts.AccountChange{Role: accounts.Role(x.field("role")), Password: x.field("password")}
 	return x.change(x.AccountsPath, http.MethodPut, pages.At("accounts", name), in, notice)
 }
 

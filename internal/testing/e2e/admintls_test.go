@@ -76,12 +76,12 @@ func TestAdminTLS(t *testing.T) { // [OPS-2]
 	if err != nil {
 		t.Fatal(err)
 	}
-	failsAPI(t, program.ExitFailed, "is not trusted", "status", "--url", c.p.Plane.URL, "--token", secret)
-	c.ok([]string{"status", "--url", c.p.Plane.URL, "--token", secret, "--ca", c.p.Path(admin.CertFile)}, "serving")
+	failsAPI(t, program.ExitFailed, "is not trusted", "status", "--url", c.p.Plane.URL, "--token", secretFile(t, secret))
+	c.ok([]string{"status", "--url", c.p.Plane.URL, "--token", secretFile(t, secret), "--ca", c.p.Path(admin.CertFile)}, "serving")
 	other := filepath.Join(t.TempDir(), "other.crt")
 	selfSigned(t, other, other+".key")
-	failsAPI(t, program.ExitFailed, "is not trusted", "status", "--url", c.p.Plane.URL, "--token", secret, "--ca", other)
-	failsAPI(t, program.ExitUsage, "there is no certificate in it", "status", "--url", c.p.Plane.URL, "--token", secret, "--ca", token)
+	failsAPI(t, program.ExitFailed, "is not trusted", "status", "--url", c.p.Plane.URL, "--token", secretFile(t, secret), "--ca", other)
+	failsAPI(t, program.ExitUsage, "there is no certificate in it", "status", "--url", c.p.Plane.URL, "--token", secretFile(t, secret), "--ca", token)
 	c.logged(`level=WARN msg="a client of the admin port could not agree on TLS; let it trust the certificate.*bad certificate`)
 	first := c.p.Fingerprint
 	c.stop()
@@ -106,7 +106,7 @@ func TestAdminTLS(t *testing.T) { // [OPS-2]
 		t.Error("the certificate was not renewed")
 	}
 	c.ok(words("status"), "serving")
-	c.ok([]string{"status", "--url", c.p.Plane.URL, "--token", secret, "--ca", copied}, "serving")
+	c.ok([]string{"status", "--url", c.p.Plane.URL, "--token", secretFile(t, secret), "--ca", copied}, "serving")
 
 	// The operator's own files.
 	c.stop()

@@ -51,7 +51,7 @@ func exchangeData(t *testing.T, other string) {
 	}
 	t.Cleanup(func() { server.Kill() })
 	for round, next := range []string{other, built(t)} {
-		use := exec.Command(o.Binary, "use", "3", "--key", server.Key)
+		use := exec.Command(o.Binary, "use", "3", "--key", secretFile(t, server.Key))
 		use.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + t.TempDir()}
 		outputOf(t, use)
 		server.Kill()

@@ -116,7 +116,7 @@ func TestDemoOutlivesItsScanners(t *testing.T) {
 	proof.Long(t)
 	d := startDemo(t, "--devices", "20")
 	d.waitForStatus()
-	if r := runAPI(t, "", "project", "edit", "200001-100001", "--password", "a new one", "--data", d.facts["data"]); r.code != 0 {
+	if r := runAPI(t, "a new one", "project", "edit", "200001-100001", "--password", "-", "--yes", "--data", d.facts["data"]); r.code != 0 {
 		t.Fatal(r.stderr)
 	}
 	for !strings.Contains(d.line(), "The portal stays open") {

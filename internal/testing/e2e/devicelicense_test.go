@@ -87,7 +87,7 @@ func TestDeviceLicenseOfVendor(t *testing.T) {
 		t.Errorf("the example says %q", out)
 	}
 	runsAlone(t, readFile(t, filepath.Join(dir, "acme.key.pub")), func(code string) string {
-		return run("./muster-vendor device-license --key acme.key shop.lic " + code + " 2>/dev/null")
+		return run("./muster-vendor device-license -y --key acme.key shop.lic " + code + " 2>/dev/null")
 	})
 }
 

@@ -11,8 +11,9 @@ import (
 func TestFIPSOnlyIsRefusedInWords(t *testing.T) {
 	proof.FIPSOnly(t, func() {
 		t.Chdir(t.TempDir())
+		t.Setenv("MUSTER_TOKEN", "none")
 		for _, command := range []string{
-			"backup out --passphrase --url http://127.0.0.1:1 --token none",
+			"backup out --passphrase --url http://127.0.0.1:1",
 			"restore - --data restored",
 		} {
 			got := runAPI(t, "age-encryption.org/v1\n", words(command)...)

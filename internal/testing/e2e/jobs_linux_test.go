@@ -182,7 +182,7 @@ func TestRunFailures(t *testing.T) { // [TOOL-1]
 	h.ends(127, "not found", "muster run no-such-program")
 	h.ends(126, "permission denied", "touch plain; muster run ./plain")
 	h.ends(126, "format error", `printf "\0" >binary; chmod +x binary; muster run --product DBR ./binary`)
-	h.ends(125, "name is empty", "muster run --user '' true")
+	h.ends(125, "--user is empty", "muster run --user '' true")
 	h.ends(125, "unknown flag", "muster run --nonsense true")
 	h.ends(125, "expected", "muster run")
 	h.ends(125, "the license key is missing", "MUSTER_LICENSE_KEY= muster run true")

@@ -196,7 +196,7 @@ func TestMatrixOfALicenseServer(t *testing.T) {
 	proof.Slow(t)
 	c := newCLI(t)
 	c.ok(words("import " + c.file))
-	c.ok(words("project edit 2001-100001 --password SecretOfProject"))
+	c.okWith("SecretOfProject", words("project edit 2001-100001 --password -"))
 	root := c.root()
 	m := matrix{
 		url: root.url, ranks: []string{"metrics", "read", "write"}, callers: formerCallers(t, root, "scope", "write"),

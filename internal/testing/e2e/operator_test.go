@@ -32,16 +32,35 @@ func runAPI(t *testing.T, stdin string, args ...string) apiRun {
 	operator.AddCommands(root)
 	shared.Finish(root, nil)
 	var stdout, stderr bytes.Buffer
-	root.SetArgs(args)
 	root.SetIn(strings.NewReader(stdin))
 	root.SetOut(&stdout)
 	root.SetErr(&stderr)
 	code := program.ExitOK
-	if err := root.ExecuteContext(t.Context()); err != nil {
+	if _, err := shared.Execute(t.Context(), root, args); err != nil {
 		code = program.ExitCode(err)
 		stderr.WriteString(err.Error())
 	}
 	return apiRun{code, stdout.String(), stderr.String()}
+}
+
+// runAgreeing is runAPI for an operator who adds --yes when a command asks for that.
+func runAgreeing(t *testing.T, stdin string, args ...string) apiRun {
+	t.Helper()
+	r := runAPI(t, stdin, args...)
+	if strings.Contains(r.stderr, "To agree, add --yes") {
+		return runAPI(t, stdin, append(args, "--yes")...)
+	}
+	return r
+}
+
+// secretFile saves a token or a password for a flag.
+func secretFile(t *testing.T, secret string) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "secret")
+	if err := os.WriteFile(path, []byte(secret+"\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return path
 }
 
 // cli is an operator on the machine of a running server.
@@ -92,7 +111,7 @@ func (c *cli) ok(args []string, wanted ...string) apiRun {
 
 func (c *cli) okWith(stdin string, args []string, wanted ...string) apiRun {
 	c.t.Helper()
-	r := runAPI(c.t, stdin, args...)
+	r := runAgreeing(c.t, stdin, args...)
 	if r.code != program.ExitOK {
 		c.t.Fatalf("muster %q: exit code %d: %s", args, r.code, r.stderr)
 	}
@@ -156,7 +175,7 @@ func TestAPIImportTarget(t *testing.T) { // [IMP-1]
 	c.okWith(string(c.license("1002", 1)), words("import - --project "+id), "next: muster key "+id)
 	c.ok(words("project show "+id), "1001/scans", "1002/seats", "Ware house", "none")
 	c.fails(program.ExitUsage, "not both", "import", c.file, "--project", id, "--new-project", "n")
-	c.fails(program.ExitFailed, "name", "import", c.file, "--new-project", "")
+	c.fails(program.ExitUsage, "is empty", "import", c.file, "--new-project", " ")
 	c.fails(program.ExitFailed, "no such file", words("import nowhere.lic")...)
 	c.fails(program.ExitUsage, `expected "muster import FILE|- [KEY.pub] [flags]"`, words("import")...)
 	large := filepath.Join(t.TempDir(), "large")
@@ -187,13 +206,13 @@ func TestAPIProjects(t *testing.T) { // [PRJ-1] [PRJ-3] [PRJ-6]
 	if r := c.ok(words("project show 2001-docks")); strings.Contains(r.stdout, "hush") {
 		t.Errorf("the password is shown: %s", r.stdout)
 	}
-	c.ok([]string{"project", "edit", "2001-docks", "--items", ""})
+	c.ok([]string{"project", "edit", "2001-docks", "--clear", "items"})
 	if p, _ := c.p.Store.Core.Catalog().Project("2001-docks"); len(p.Items) != 0 {
 		t.Errorf("items %v", p.Items)
 	}
 	c.fails(program.ExitUsage, "nothing to change", words("project edit 2001-docks")...)
 	c.fails(program.ExitUsage, "not both", words("project edit 2001-docks --enable --disable")...)
-	c.fails(program.ExitUsage, "--password-grace", words("project edit 2001-docks --password p --password-grace soon")...)
+	c.fails(program.ExitUsage, "--password-grace", words("project edit 2001-docks --password-grace soon")...)
 	c.fails(program.ExitUsage, "standard input is empty", words("project edit 2001-docks --password -")...)
 	c.fails(program.ExitUsage, "--name", words("project create")...)
 	c.fails(program.ExitFailed, "no item", words("project edit 2001-docks --items 1001/none")...)
@@ -213,16 +232,16 @@ func TestAPITokens(t *testing.T) {
 	r := c.ok(words("token create --name monitor --scope read --expires 90d"), `token 1, "monitor", scope read, expires `)
 	secret := strings.TrimSpace(r.stdout)
 	c.ok(words("token list"), "monitor", "read")
-	c.ok([]string{"item", "list", "--token", secret}, "ITEM")
-	c.fails(program.ExitFailed, "permission denied", "project", "create", "--name", "n", "--token", secret)
-	c.ok([]string{"status", "--url", c.p.Plane.URL, "--token", secret}, "serving")
+	c.ok([]string{"item", "list", "--token", secretFile(t, secret)}, "ITEM")
+	c.fails(program.ExitFailed, "permission denied", "project", "create", "--name", "n", "--token", secretFile(t, secret))
+	c.ok([]string{"status", "--url", c.p.Plane.URL, "--token", secretFile(t, secret)}, "serving")
 	t.Setenv("MUSTER_URL", c.p.Plane.URL+"/")
 	t.Setenv("MUSTER_TOKEN", secret)
 	c.ok(words("status"), "serving")
 	t.Setenv("MUSTER_URL", "")
 	t.Setenv("MUSTER_TOKEN", "")
 	c.ok(words("token revoke 1"), "token 1 is revoked")
-	c.fails(program.ExitFailed, "token refused", "item", "list", "--token", secret)
+	c.fails(program.ExitFailed, "token refused", "item", "list", "--token", secretFile(t, secret))
 	c.fails(program.ExitFailed, "no token 1", words("token revoke 1")...)
 	c.fails(program.ExitUsage, "--scope", words("token create --name n")...)
 	c.fails(program.ExitFailed, "expected metrics, read or write", words("token create --name n --scope all")...)

@@ -118,7 +118,7 @@ func TestTryDevice(t *testing.T) {
 	c.fails(program.ExitFailed, `no project "2001-none"`, words("device try 2001-none")...)
 	c.fails(program.ExitFailed, "error 106", words("device try "+project+" --product OTHER")...)
 	c.ok(words("project create --name Yard"))
-	c.ok([]string{"project", "edit", "2001-100002", "--items", ""})
+	c.ok([]string{"project", "edit", "2001-100002", "--clear", "items"})
 	c.fails(program.ExitFailed, "has no license item", words("device try 2001-100002")...)
 }
 
@@ -127,8 +127,8 @@ func TestAPIDeviceScope(t *testing.T) {
 	c.ok(words("import " + c.file))
 	uuid := c.seated()
 	secret := strings.TrimSpace(c.ok(words("token create --name monitor --scope read")).stdout)
-	c.ok([]string{"device", "show", uuid, "--token", secret}, uuid)
-	c.fails(program.ExitFailed, "permission denied", "device", "block", uuid, "--token", secret)
+	c.ok([]string{"device", "show", uuid, "--token", secretFile(t, secret)}, uuid)
+	c.fails(program.ExitFailed, "permission denied", "device", "block", uuid, "--token", secretFile(t, secret))
 }
 
 func TestAPIProjectValidation(t *testing.T) { // [PRJ-5]
@@ -142,7 +142,7 @@ func TestAPIProjectValidation(t *testing.T) { // [PRJ-5]
 	if v := p.Validation; len(v.Domains) != 2 || len(v.Applications) != 1 || len(v.Processes) != 2 {
 		t.Errorf("validation %+v", v)
 	}
-	c.ok([]string{"project", "edit", "2001-docks", "--domain", ""})
+	c.ok([]string{"project", "edit", "2001-docks", "--clear", "domain"})
 	p, _ = c.p.Store.Core.Catalog().Project("2001-docks")
 	if v := p.Validation; len(v.Domains) != 0 || len(v.Applications) != 1 || len(v.Processes) != 2 {
 		t.Errorf("with the domains cleared %+v", v)

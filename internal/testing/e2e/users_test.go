@@ -52,7 +52,7 @@ func TestAllowListAndFreeSeats(t *testing.T) { // [USER-2] [TOOL-2]
 	if list := answer[client.SeatList](c, "seats"); list.Items[0].Free != 1 || len(list.Items[0].Holders) != 2 {
 		t.Errorf("the JSON has %+v", list)
 	}
-	c.ok([]string{"project", "edit", project, "--allow", ""})
+	c.ok([]string{"project", "edit", project, "--clear", "allow"})
 	start("carl", protocol.OK)
 	c.fails(program.ExitFailed, "has no allow list", "device", "allow", refused[0].Device, project)
 	c.ok(words("project edit " + project + " --disable"))

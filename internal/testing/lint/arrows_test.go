@@ -82,7 +82,7 @@ var arrows = map[string][]string{
 	"internal/chain":               {},
 	"internal/accounts":            {"internal/files", "internal/hashcost", "internal/notices", "internal/web", "internal/web/rest", "internal/fips"},
 	"internal/accounts/forms":      {"internal/accounts", "internal/web", "internal/web/pages"},
-	"internal/outbound":            {"internal/input", "internal/pasted"},
+	"internal/outbound":            {"internal/input", "internal/pasted", "internal/web"},
 	"internal/remote":              {"internal/errno", "internal/input", "internal/outbound", "internal/web", "internal/owner"},
 	"internal/web/rest":            {"internal/web"},
 	"internal/web/help":            {"docs", "internal/manual", "internal/web/pages"},

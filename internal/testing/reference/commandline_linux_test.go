@@ -4,7 +4,6 @@ package reference
 
 import (
 	"encoding/json"
-	"path/filepath"
 	"strings"
 	"testing"
 	"unicode/utf8"
@@ -40,7 +39,7 @@ var everyday = []string{
 
 func TestOutputFitsTerminalsAndPrograms(t *testing.T) {
 	d := newDesk(t)
-	d.must("muster device try Team && muster backup b && muster restore b --data copy && muster audit export >audit.log")
+	d.must("muster device try Team --yes && muster backup b && muster restore b --data copy && muster audit export >audit.log")
 	lines, helps := everyday, "muster help"
 	for command, help := range d.helpPages("muster", "muster-vendor", "muster-bench") {
 		helps += "; " + command + " --help"
@@ -54,9 +53,9 @@ func TestOutputFitsTerminalsAndPrograms(t *testing.T) {
 	for _, line := range lines {
 		checkFits(t, line, d.typed(line, ""))
 	}
-	lines = append(lines, "muster backup b2", "muster restore b --data copy2", "muster device try Team", "muster use --key Scans.key",
-		"muster statement export s --vendor Acme", "muster token revoke 1", "muster project delete Spare",
-		"muster-vendor backup v.db", "muster-vendor restore v.db --data vendor-copy", "muster-vendor token revoke 1")
+	lines = append(lines, "muster backup b2", "muster restore b --data copy2", "muster device try Team -y", "muster use --key Scans.key",
+		"muster statement export s --vendor Acme", "muster token revoke 1 -y", "muster project delete Spare -y",
+		"muster-vendor backup v.db", "muster-vendor restore v.db --data vendor-copy", "muster-vendor token revoke 1 -y")
 	for _, line := range lines {
 		if out := d.must(line + " --json"); !json.Valid([]byte(out)) {
 			t.Errorf("%s --json prints %q", line, out)
@@ -72,31 +71,15 @@ func TestOutputFitsTerminalsAndPrograms(t *testing.T) {
 	}
 }
 
-// Under "ssh -t" or "docker exec -t", the command leads its session. From cron, its terminal has no size.
-func TestCommandWithItsOwnTerminal(t *testing.T) {
-	d := newDesk(t)
-	const line = "exec muster project delete Spare"
-	if screen := d.typed(line, "n"); !strings.Contains(screen, asked) {
-		t.Errorf("a person is not asked:\n%s", screen)
-	}
-	if screen := d.typed("stty rows 0 columns 0; "+line, "n"); strings.Contains(screen, asked) {
-		t.Errorf("an unattended job is asked:\n%s", screen)
-	}
-	if strings.Contains(d.must("muster project list"), "Spare") {
-		t.Error("the project is still there")
-	}
-}
-
 func TestSlips(t *testing.T) {
 	d := newDesk(t)
-	other := "MUSTER_URL=" + d.admin.url + " MUSTER_TOKEN=" + d.admin.token + " muster status --data test"
 	for _, c := range []struct {
 		line, says string
 		fails      bool
 	}{
 		{"muster staus --limit 3", `did you mean "status"`, true},
 		{"muster-vendor entitlment list", `did you mean "entitlement"`, true},
-		{"muster device ls && muster alerts list && muster project rm Spare", "Spare is deleted", false},
+		{"muster device ls && muster alerts list && muster project rm Spare -y", "Spare is deleted", false},
 		{"muster-vendor audit list && muster-vendor license edit 12 --months 1 --dry-run", "Buyer 12 Ltd", false},
 		{"muster-vendor keygen --vendor Acme -o second.key && muster-vendor completion bash", "__start_muster-vendor", false},
 		{"muster-vendor customer create 12 --name Other", "customer 12 exists already", true},
@@ -108,10 +91,6 @@ func TestSlips(t *testing.T) {
 		{"muster-vendor __complete license show ''", "12\tBuyer 12 Ltd", false},
 		{"muster-vendor __complete renew --template ''", "pro", false},
 		{"muster __complete license show ''", "Desk", false},
-		{`muster-vendor renew --until 2099-01-01 --months 1 --template "" --preview`, "--template is empty", false},
-		{`muster device find --project ""`, "--project is empty", false},
-		{other, "--data test is ignored, since MUSTER_URL", false},
-		{`muster status --url ""`, "--url is empty", false},
 		{"muster backup list", "write ./list", true},
 		{"muster backup now", `see "muster backups --help"`, true},
 		{"muster-vendor backup help", "write ./help", true},
@@ -124,24 +103,9 @@ func TestSlips(t *testing.T) {
 		}
 	}
 	before := d.state()
-	for _, line := range []string{other, "muster report company help 2>log", "muster portal open help", "muster-vendor product set list"} {
+	for _, line := range []string{"muster report company help 2>log", "muster portal open help", "muster-vendor product set list"} {
 		if screen := d.typed(line, "n"); !strings.Contains(screen, asked) || d.state() != before {
 			t.Errorf("%s is not stopped by a question:\n%s", line, screen)
-		}
-	}
-}
-
-func TestVendorBacksUpTheRunningServer(t *testing.T) {
-	d := newDesk(t)
-	running := filepath.Join(d.dir, "muster-vendor-data")
-	d.must("muster-vendor backup old.db && mkdir nightly && cd nightly && muster-vendor restore ../old.db")
-	for variable, want := range map[string]string{
-		running:   "backup of " + running,
-		"":        "warning: no server runs in ./muster-vendor-data",
-		"missing": "warning: backup uses ./muster-vendor-data; for the directory in MUSTER_VENDOR_DATA",
-	} {
-		if said := d.must("cd nightly && rm -f new.db && MUSTER_VENDOR_DATA=" + variable + " muster-vendor backup new.db 2>&1"); !strings.Contains(said, want) {
-			t.Errorf("with the variable %q, want %q in %s", variable, want, said)
 		}
 	}
 }
@@ -151,18 +115,20 @@ func TestTriesSpendNothingUnannounced(t *testing.T) { // [ACT-7]
 	load := func(name, flags string) string {
 		return "muster-bench load --module QR --hold 1s --key @" + name + ".key --product " + name + " " + flags
 	}
-	d.must("muster device try Desk --release")
+	d.must("muster device try Desk --release --yes")
 	for _, c := range []struct {
 		line, says string
 		spends     bool
 	}{
-		{"muster device try Desk --release", "allows no more seats to be given back", false},
-		{load("Team", "--devices 500"), "would use up a quota", false},
+		{"muster device try Desk --release --yes", "allows no more seats to be given back", false},
+		{load("Team", "--devices 500"), "uses up a quota", false},
 		{load("Scans", "--devices 20 --rate 2000"), "1,000 are left", false},
-		{load("Scans", "--devices 20 --depth 1 --connections 2"), "would use up a quota", false},
-		{load("Team", "--devices 20 --mix-new 0"), "holds up to 20 seats of Team/item-1 for 30 days; 500 are free", true},
+		{load("Scans", "--devices 20 --depth 1 --connections 2"), "uses up a quota", false},
+		{load("Team", "--devices 1"), "add --yes", false},
+		{"muster device try Scans", "add --yes", false},
+		{load("Team", "--devices 20 --mix-new 0 --yes"), "holds up to 20 seats of Team/item-1 for 30 days; 500 are free", true},
 		{load("Team", "--devices 500 --yes"), "480 are free", true},
-		{"! muster device try Desk.key --release --product Desk --vendor-key acme.key.pub", "keeps it for 365 days", true},
+		{"! muster device try Desk.key --release --product Desk --vendor-key acme.key.pub --yes", "keeps it for 365 days", true},
 	} {
 		before := d.state()
 		_, stderr, err := d.run(c.line)
@@ -181,7 +147,6 @@ muster-vendor activate --key acme.key --uuid $uuid d -o pool.lic && muster impor
 muster project edit Desk --items Pool/item-1,Desk/item-1`)
 	for line, names := range map[string]string{
 		"muster device try Desk --modules QR": "Desk/item-1 (2 free) for 365 days", "muster device try Scans --uses 1000": "1,000 left",
-		"muster use --key Desk.key --modules QR": "Desk/item-1 (2 free) for 365 days",
 	} {
 		if screen := oneLine(d.typed(line, "n")); !strings.Contains(screen, names) || !strings.Contains(screen, asked) {
 			t.Errorf("%s: want a question that names %q, got %s", line, names, screen)

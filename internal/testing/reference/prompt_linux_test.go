@@ -5,7 +5,6 @@ package reference
 import (
 	"os"
 	"os/exec"
-	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
@@ -35,7 +34,7 @@ license Desk --model perpetual --quota 2
 license Team --model subscription --quota 500 --expiry 2099-12-31
 license Scans --model pay-per-use --quota 1000 --expiry 2099-12-31
 muster-vendor revise --key acme.key --quota 5 Team.lic -o less.lic
-muster project edit Team --device-labels --password 'a long secret of the team' && muster key Team >Team.key
+echo 'a long secret of the team' >password && muster project edit Team --device-labels --password password --yes && muster key Team >Team.key
 muster project create --name Spare
 muster token create --name automation --scope read
 muster-vendor token create --name shop --role issuer
@@ -46,8 +45,8 @@ for n in 11 12; do
   muster-vendor entitlement create --organization $n --name "Buyer $n Ltd" --contact it@c$n.example --template pro --license $n --order A-$n
   muster-vendor entitlement code $n --json | sed -n 's/.*"keyLink": "\(.*\)".*/\1/p' >link-$n
 done
-muster activate "$(cat link-11)"
-muster-vendor entitlement change 11 --term Quota=1
+muster activate "$(cat link-11)" --yes
+muster-vendor entitlement change 11 --term Quota=1 --yes
 printf 'order,customer,contacts,template\nA-17,Delta Ltd,it@delta.example,pro\n' >orders.csv
 printf 'name,contacts\nEcho Ltd,it@echo.example\n' >customers.csv
 `
@@ -82,12 +81,12 @@ const (
 	asked   = "[y/N]"
 )
 
-// typed gives a line to an interactive shell in a terminal, answers each question, and returns the screen.
+// typed runs a line in a terminal, answers each question, and returns the screen.
 func (d *desk) typed(line, answer string) (screen string) {
 	d.t.Helper()
 	keyboard, terminal := proof.Terminal(d.t)
 	must(d.t, unix.IoctlSetWinsize(int(terminal.Fd()), unix.TIOCSWINSZ, &unix.Winsize{Row: 24, Col: columns}))
-	sh := exec.CommandContext(d.t.Context(), "bash", "--norc", "-i", "-c", line+"; true") // alone, bash would become the command
+	sh := exec.CommandContext(d.t.Context(), "sh", "-c", line)
 	sh.Dir, sh.Env, sh.Stdin, sh.Stdout, sh.Stderr = d.dir, d.env, terminal, terminal, terminal
 	sh.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Setctty: true}
 	must(d.t, sh.Start())
@@ -104,13 +103,6 @@ func (d *desk) typed(line, answer string) (screen string) {
 			_, _ = keyboard.WriteString(answer + "\n")
 		}
 	}
-}
-
-// scripted types the name of a script that has the line.
-func (d *desk) scripted(line string) (screen string) {
-	d.t.Helper()
-	must(d.t, os.WriteFile(filepath.Join(d.dir, "script.sh"), []byte(line+"\ntrue\n"), 0o600))
-	return d.typed("sh script.sh", "n")
 }
 
 // state changes with everything that a command does to the servers.

@@ -3,8 +3,10 @@
 package reference
 
 import (
+	"errors"
 	"io/fs"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -12,7 +14,7 @@ import (
 	"testing"
 )
 
-// question is a command that asks at a prompt.
+// question is a command that needs consent.
 type question struct {
 	portal  string // the portal's confirmation, with … for its variables; "" if it has a preview or nothing there
 	command string
@@ -20,18 +22,14 @@ type question struct {
 	names   string // what the question has to name
 }
 
-// consent are the commands that a script can't run without --yes, so they ask wherever there is a terminal.
-var consent = []string{"muster device count-use", "muster device-license issue"}
-
 // inCluster are the commands that only a running cluster makes ask. The end-to-end tests check their questions.
 var inCluster = []string{"muster cluster import"}
 
-// questions are in an order in which scripts can run them all.
 var questions = []question{
 	{"Stop counting by device?", "muster device count-use", "off", "stored use of all devices"},
 	{"Delete …?", "muster project delete", "Spare", "project Spare (1-"},
-	{"Change the session password?", "muster project edit", "Desk --password 'another long secret'", "refused at once"},
-	{"Remove the session password?", "muster project edit", `Team --password "$UNSET"`, "project Team (1-"},
+	{"Change the session password?", "muster project edit", "Desk --password password", "refused at once"},
+	{"Remove the session password?", "muster project edit", "Team --clear password", "project Team (1-"},
 	{"End the grace period?", "muster project edit", "Scans --password-grace 0s", "earlier license key"},
 	{"Delete the labels?", "muster project edit", "Team --device-labels=false", "labels"},
 	{"Promote this node?", "muster cluster promote", "", "other node is off"},
@@ -54,15 +52,15 @@ var questions = []question{
 	{"Stop contacting …?", "muster activation stop", "11", "license 11"},
 	{"", "muster device-license issue", "ZTN87-1R20F-8XAJ7-HN2E7-P241S-9BHK1-0S44Y-4ZP2W-KJDY8 --item Desk/item-1", "Desk/item-1"},
 	{"", "muster device try", "Desk", "for 365 days"},
-	{"", "muster use", "--key Team.key", "for 30 days"},
 	{"", "muster-bench load", "--key @Team.key --product Team --module QR --devices 2 --hold 1s", "for 30 days"},
 	{"Stop trusting this key of …?", "muster vendor-key remove", "$(muster vendor-key list | awk '/Acme/ {print $1}')", "of Acme"},
 
-	{"", "muster-vendor renew", `--until 2099-01-01 --months 120 --organization "$UNSET"`, "2 licenses of 2 customers"},
+	{"", "muster-vendor renew", "--until 2099-01-01 --months 120", "2 licenses of 2 customers"},
 	{"", "muster-vendor license change", "12 --months 12 --order R-1", `"A-12" → "R-1"`},
 	{"Replace the host’s license file?", "muster-vendor license change", "12 --overwrite-host --term Quota=6", "is undone"},
 	{"", "muster-vendor license import", "orders.csv", "Delta Ltd"},
 	{"", "muster-vendor customer import", "customers.csv", "Echo Ltd"},
+	{"", "muster-vendor device-license", "--key acme.key Desk.draft ZTN87-1R20F-8XAJ7-HN2E7-P241S-9BHK1-0S44Y-4ZP2W-KJDY8", "Desk/item-1"},
 	{"Replace the activation code?", "muster-vendor license new-code", "12", "Buyer 12 Ltd"},
 	{"Issue this device license?", "muster-vendor license license-device", "12 --code X", "Buyer 12 Ltd"},
 	{"Free …?", "muster-vendor license free-seat", "12 --item app --device D", "Buyer 12 Ltd"},
@@ -138,15 +136,15 @@ func TestEachConfirmationOfAPortalHasAQuestion(t *testing.T) { // [ACT-6]
 	}
 }
 
-func TestPeopleAreAskedAndScriptsAreNot(t *testing.T) { // [ACT-6] [ACT-7]
+func TestNothingHappensWithoutConsent(t *testing.T) { // [ACT-6] [ACT-7]
 	d := newDesk(t)
 	for command, help := range d.helpPages("muster", "muster-vendor", "muster-bench") {
 		listed := slices.Contains(inCluster, command) || slices.ContainsFunc(questions, func(q question) bool { return q.command == command })
-		if declared := strings.Contains(help, "At a prompt, it asks"); declared != listed {
+		if declared := strings.Contains(help, "\nIt asks "); declared != listed {
 			t.Errorf("%s: its help declares a question: %v; it is in questions: %v", command, declared, listed)
 		}
 	}
-	d.must("muster project edit Scans --password 'a long first secret' --password-grace 1d")
+	d.must("muster project edit Scans --password password --password-grace 1d --yes")
 	before := d.state()
 	for _, q := range questions {
 		screen := d.typed(q.command+" "+q.args, "n")
@@ -154,15 +152,36 @@ func TestPeopleAreAskedAndScriptsAreNot(t *testing.T) { // [ACT-6] [ACT-7]
 		if !strings.Contains(oneLine(screen), q.names) || !strings.Contains(oneLine(screen), "the answer was not yes") {
 			t.Errorf("%s %s: want a question that names %q, got\n%s", q.command, q.args, q.names, screen)
 		}
+		_, stderr, err := d.run("echo y | " + q.command + " " + q.args)
+		if exitCode(err) != 2 || !strings.Contains(stderr, "To agree, add --yes\n") {
+			t.Errorf("%s %s without a terminal: %v, want a refusal that names --yes, got\n%s", q.command, q.args, err, stderr)
+		}
 		if after := d.state(); after != before {
-			t.Fatalf("%s %s has changed something after the answer no:\n%s\nwas\n%s", q.command, q.args, after, before)
+			t.Fatalf("%s %s has changed something without consent:\n%s\nwas\n%s", q.command, q.args, after, before)
 		}
 	}
-	for _, q := range questions {
-		if screen := d.scripted(q.command + " " + q.args); strings.Contains(screen, asked) != slices.Contains(consent, q.command) {
-			t.Errorf("%s %s in a script:\n%s", q.command, q.args, screen)
+}
+
+func exitCode(err error) int {
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
+		return exit.ExitCode()
+	}
+	return 0
+}
+
+// A terminal on the standard input is all that counts.
+func TestEachCallerAtATerminalIsAsked(t *testing.T) { // [ACT-6]
+	d := newDesk(t)
+	const line = "muster project delete Spare"
+	d.must("echo " + line + " >script.sh")
+	for _, line := range []string{
+		"timeout --foreground 60 " + line, "CI=true " + line, "sh script.sh", "echo $(" + line + ")", "stty rows 0 columns 0; exec " + line,
+	} {
+		if screen := d.typed(line, "n"); !strings.Contains(screen, asked) {
+			t.Errorf("%s is not asked:\n%s", line, screen)
 		}
 	}
+	d.must("muster project show Spare")
 }
 
 func TestConsentGoesOn(t *testing.T) { // [ACT-6]
@@ -172,15 +191,14 @@ func TestConsentGoesOn(t *testing.T) { // [ACT-6]
 		"the answer yes": func() string { return d.typed(renew, "y") },
 		"--yes":          func() string { return d.typed(renew+" --yes", "n") },
 		"-y":             func() string { return d.typed(renew+" -y", "n") },
-		"CI":             func() string { return d.typed("CI=true "+renew, "n") },
-		"a script":       func() string { return d.scripted(renew) },
+		"a script":       func() string { return d.must(renew + " --yes") },
 	} {
 		before := d.must("muster-vendor license show 12")
 		if screen := run(); d.must("muster-vendor license show 12") == before {
 			t.Errorf("with %s, nothing was renewed:\n%s", name, screen)
 		}
 	}
-	for _, line := range []string{renew + " --dry-run", "muster project edit Team --name Crew", "muster use --key Scans.key"} {
+	for _, line := range []string{renew + " --dry-run", "muster project edit Team --name Crew", "muster use --key Team.key"} {
 		if screen := d.typed(line, "n"); strings.Contains(screen, asked) {
 			t.Errorf("%s asks:\n%s", line, screen)
 		}

@@ -17,30 +17,25 @@ import (
 	"muster/internal/testing/proof"
 )
 
-// A script that sets a password on the activation server leaves the second factor in place. [VEND-6]
-func TestPasswordKeepsSecondFactor(t *testing.T) {
+// A new password on the activation server removes the second factor, which may be a thief's. [VEND-6]
+func TestPasswordRemovesSecondFactor(t *testing.T) {
 	p, dir := todays(t), t.TempDir()
 	staff, _ := startActivation(t, p, dir)
-	set := func(password, flags string) (stderr string) {
+	set := func(password string) {
 		write(t, filepath.Join(dir, "pw"), []byte(password))
-		return p.stderrOf(t, dir, "muster-vendor account set anna --role owner --password-file pw --data vendor "+flags)
+		p.stderrOf(t, dir, "muster-vendor account set anna --role owner --password-file pw --data vendor")
 	}
 	anna := staff.asPerson()
 	const login = `{"name": "anna", "password": %q}`
-	set("the first password", "")
+	set("the first password")
 	anna.must(t, "POST", "session", fmt.Sprintf(login, "the first password"), nil)
 	anna.addApp(t)
 
-	for _, password := range []string{"the first password", "another password"} {
-		if got := set(password, ""); !strings.Contains(got, "--reset") {
-			t.Errorf("setting %s says %q, want a note about --reset", password, got)
-		}
-		status, answer := anna.try(t, "POST", "session", fmt.Sprintf(login, password))
-		if !strings.Contains(string(answer), "code-needed") {
-			t.Errorf("%s alone gets %d %s, want code-needed", password, status, answer)
-		}
+	status, answer := anna.try(t, "POST", "session", fmt.Sprintf(login, "the first password"))
+	if !strings.Contains(string(answer), "code-needed") {
+		t.Errorf("the password alone gets %d %s, want code-needed", status, answer)
 	}
-	set("another password", "--reset")
+	set("another password")
 	anna.must(t, "POST", "session", fmt.Sprintf(login, "another password"), nil)
 }
 

@@ -16,7 +16,7 @@ var keyRows = []row{{
 	name: "unknown project", code: protocol.NoSuchProject, given: useKeyFor("2001-gone", "2001"),
 	advice: remedies{"ask the operator for a current license key": currentKey},
 }, {
-	name: "changed password", code: protocol.WrongPassword, given: edit("--password new --password-grace 0s"),
+	name: "changed password", code: protocol.WrongPassword, given: newPassword,
 	advice: remedies{"ask the operator for a current license key": currentKey},
 }, {
 	name: "no default project", code: protocol.NoDefaultProject, given: useKeyFor("", "2002"),

@@ -12,6 +12,7 @@ import (
 	"muster/activation/command"
 	"muster/activation/hostedtest"
 	"muster/client/spool"
+	"muster/internal/cli"
 )
 
 // What buyers and the vendor's staff do.
@@ -79,10 +80,11 @@ func staffNoted(line string) step {
 func (s *scene) runVendor(line string, out io.Writer) error {
 	root := &cobra.Command{Use: "muster-vendor"}
 	command.Add(root, func() {})
-	root.SetArgs(append(s.expand(line), "--data", s.vendor.Data()))
+	cli.Finish(root, nil)
 	root.SetOut(out)
 	root.SetErr(out)
-	return root.ExecuteContext(s.t.Context())
+	_, err := cli.Execute(s.t.Context(), root, append(s.expand(line), "--data", s.vendor.Data(), "--yes"))
+	return err
 }
 
 var staffFree = staff("license free-seat LICENSE --item app --device OTHER")

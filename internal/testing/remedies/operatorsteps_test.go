@@ -32,6 +32,9 @@ func (s *scene) run(line string) (stdout, stderr string, err error) {
 	if program.Run(s.t.Context(), args, &out, &said) != program.ExitOK {
 		err = errors.New(said.String())
 	}
+	if strings.Contains(said.String(), "To agree, add --yes") {
+		return s.run(line + " --yes")
+	}
 	return strings.TrimSpace(out.String()), said.String(), err
 }
 
@@ -43,6 +46,12 @@ func muster(line string) step {
 }
 
 func edit(flags string) step { return muster("project edit PROJECT " + flags) }
+
+func newPassword(s *scene) error {
+	path := filepath.Join(s.t.TempDir(), "password")
+	s.must(os.WriteFile(path, []byte("new\n"), 0o600))
+	return edit("--password-grace 0s --password " + path)(s)
+}
 
 // warned is a command whose warning about seats counts as a refusal.
 func warned(line string) step {

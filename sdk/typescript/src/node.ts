@@ -40,14 +40,14 @@ export interface Options extends CommonOptions {
 const absolute = <Dir extends string | undefined>(dir: Dir): Dir => (dir && resolve(dir)) as Dir;
 
 /** The other SDKs call a named user `user`, and plain JavaScript has no types that would show the mistake. */
-function warnOfUser(options: object): void {
+function refuseUser(options: object): void {
   if (!("user" in options) || !options.user) return;
-  console.warn('muster: Node ignores the option "user"; to give a person a seat, pass the name as "namedUser"');
+  throw new TypeError('the option "user" is only for browsers; to give a person a seat, pass the name as "namedUser"');
 }
 
 /** Opens the license state in a folder. It does not wait for a server. */
 export async function open(given: Options): Promise<Client> {
-  warnOfUser(given);
+  refuseUser(given);
   return openIn(given.dir ?? "")(given);
 }
 
@@ -96,7 +96,7 @@ export async function start(
   product: string,
   { dir, handleSignals, label = isLabel(hostname()) ? hostname() : "", ...options }: StartOptions = {},
 ): Promise<Client> {
-  warnOfUser(options);
+  refuseUser(options);
   const opener = async (all: Options) => {
     const client = await openAndSend(all);
     sendAtExit(client, all, handleSignals ?? process.pid === 1);

@@ -48,11 +48,8 @@ test("a home that can't be written to is an error with a remedy", async () => {
   await expect(run(file, `await begin("DBR");`)).rejects.toThrow("set XDG_STATE_HOME");
 });
 
-test("the option user, which is for browsers, gives one warning that names namedUser", async () => {
-  const { stderr } = await run(newHome(), `
-    await begin("DBR", { user: "anna" });
-    await begin("DBR", { namedUser: "anna" });`);
-  expect(stderr).toMatch(/^muster: Node ignores the option "user".*"namedUser"\n$/);
+test("the option user, which is for browsers, is refused", async () => {
+  await expect(run(newHome(), `await begin("DBR", { user: "anna" });`)).rejects.toThrow('pass the name as "namedUser"');
 });
 
 test("a refusal is thrown", async () => {
