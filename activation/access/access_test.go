@@ -270,7 +270,7 @@ func TestPasskey(t *testing.T) { // [VEND-6]
 	if list, err := b.Accounts(owner); err != nil || len(list.Accounts[0].Passkeys) != 1 {
 		t.Fatal(list, err)
 	}
-	b.is(b.set("ann", accounts.AccountChange{Password: password}), "")
+	b.is(b.set("ann", accounts.AccountChange{Role: "owner"}), "")
 	b.is(b.enter("ann", ""), "passkey-needed")
 
 	enter := func(c *accounts.Control, party virtualwebauthn.RelyingParty) (accounts.NewSession, error) {

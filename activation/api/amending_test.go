@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"muster/activation/store"
+	"muster/internal/web"
 )
 
 // A license of a product that is removed goes on, and can be renewed, suspended and revoked;
@@ -67,6 +68,13 @@ func TestRenewalsWithinLimit(t *testing.T) {
 		t.Errorf("it says %q", said)
 	}
 	b.call("PUT", "signer/limit", SignerLimit{3}, 200, nil)
+	for _, filter := range []string{"organization", "template"} { // [ACT-8]
+		var refusal web.Problem
+		b.call("POST", "renewals", `{"until": "2027-01-31", "months": 12, "`+filter+`": ""}`, 400, &refusal)
+		if !strings.Contains(refusal.Detail, "leave the field out") {
+			t.Errorf("an empty %s: %s", filter, refusal.Detail)
+		}
+	}
 	b.call("POST", "renewals", renewal, 200, nil)
 	var state SignerState
 	if b.call("GET", "signer", nil, 200, &state); state.Stopped || state.Left != 1 {

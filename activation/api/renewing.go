@@ -21,14 +21,25 @@ import (
 type Renewal struct {
 	// Renew the active licenses that end on or before this day, as YYYY-MM-DD.
 	Until        string `json:"until"`
-	Organization string `json:"organization,omitempty"` // renew only the licenses with this customer number
-	Template     string `json:"template,omitempty"`     // renew only the licenses of this template
+	Organization Filter `json:"organization,omitempty"` // renew only the licenses with this customer number
+	Template     Filter `json:"template,omitempty"`     // renew only the licenses of this template
 	// Renew only the licenses with these ids; default: all that match.
 	Licenses []string `json:"licenses,omitzero"`
 	Months   int      `json:"months,omitempty"`  // how many months to add; give either months or days
 	Days     int      `json:"days,omitempty"`    // how many days to add; give either months or days
 	Reason   string   `json:"reason,omitempty"`  // why it changes, for the customer and the history
 	Preview  bool     `json:"preview,omitempty"` // say what would be renewed, and change nothing
+}
+
+// Filter limits a renewal. It may be missing, but not empty: an unset variable would renew all licenses [ACT-8].
+type Filter string
+
+// UnmarshalJSON refuses an empty text.
+func (f *Filter) UnmarshalJSON(data []byte) error {
+	if string(data) == `""` {
+		return errors.New("organization or template is empty; give a value, or leave the field out to renew all")
+	}
+	return json.Unmarshal(data, (*string)(f))
 }
 
 // Renewed is what a renewal did, or would do.
@@ -204,14 +215,14 @@ func (in *Renewal) due(x *apiRequest, tx *store.Tx) ([]store.Row[sale.Record], e
 // choose narrows a search down to the customer, the licenses and the template that a renewal is for.
 func (in *Renewal) choose(f *store.Filter) {
 	if in.Organization != "" {
-		f.And("organization = ?", in.Organization)
+		f.And("organization = ?", string(in.Organization))
 	}
 	if in.Licenses != nil {
 		list, _ := json.Marshal(in.Licenses) // can't fail for texts
 		f.And("license IN (SELECT value FROM json_each(?))", string(list))
 	}
 	if in.Template != "" {
-		f.And("doc ->> '$.template' = ?", in.Template)
+		f.And("doc ->> '$.template' = ?", string(in.Template))
 	}
 }
 

@@ -51,12 +51,14 @@ func (x *pageRequest) renewals(in api.Renewal) error {
 func (x *pageRequest) renewal() (in api.Renewal, err error) {
 	form := x.R.PostForm
 	in = api.Renewal{
-		Until: form.Get("until"), Organization: form.Get("organization"), Template: form.Get("template"),
+		Until: form.Get("until"), Template: api.Filter(form.Get("template")),
 		Reason: form.Get("reason"), Licenses: append([]string{}, form["license"]...),
 	}
+	organization := form.Get("organization")
 	if in.Months, in.Days, err = x.lasting(); err == nil && strings.TrimSpace(form.Get("customer")) != "" {
-		in.Organization, err = x.knownCustomer(form)
+		organization, err = x.knownCustomer(form)
 	}
+	in.Organization = api.Filter(organization)
 	return in, err
 }
 

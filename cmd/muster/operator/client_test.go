@@ -18,7 +18,7 @@ import (
 func TestCanceled(t *testing.T) {
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
-	c, err := program.Connect(t.Context(), remote.Flags{URL: "http://127.0.0.1:1", Token: "t"})
+	c, err := program.Connect(t.Context(), remote.Flags{URL: "http://127.0.0.1:1", Token: "testdata/token"})
 	if err != nil {
 		t.Fatal(err)
 	}

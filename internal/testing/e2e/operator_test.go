@@ -131,7 +131,11 @@ func (c *cli) fails(code int, words string, args ...string) {
 
 func failsAPI(t *testing.T, code int, words string, args ...string) {
 	t.Helper()
-	if r := runAPI(t, "", args...); r.code != code || !strings.Contains(r.stderr, words) || r.stdout != "" {
+	run := runAgreeing
+	if strings.Contains(words, "--yes") {
+		run = runAPI
+	}
+	if r := run(t, "", args...); r.code != code || !strings.Contains(r.stderr, words) || r.stdout != "" {
 		t.Errorf("muster %q: exit code %d, %q, want %d and %q; output %q", args, r.code, r.stderr, code, words, r.stdout)
 	}
 }

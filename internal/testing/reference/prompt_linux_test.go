@@ -33,6 +33,7 @@ license() {
 license Desk --model perpetual --quota 2
 license Team --model subscription --quota 500 --expiry 2099-12-31
 license Scans --model pay-per-use --quota 1000 --expiry 2099-12-31
+muster-vendor draft --key acme.key --organization 1 --license-id Till --product Till --model perpetual --quota 1 -o Till.draft
 muster-vendor revise --key acme.key --quota 5 Team.lic -o less.lic
 echo 'a long secret of the team' >password && muster project edit Team --device-labels --password password --yes && muster key Team >Team.key
 muster project create --name Spare

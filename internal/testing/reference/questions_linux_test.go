@@ -60,7 +60,7 @@ var questions = []question{
 	{"Replace the host’s license file?", "muster-vendor license change", "12 --overwrite-host --term Quota=6", "is undone"},
 	{"", "muster-vendor license import", "orders.csv", "Delta Ltd"},
 	{"", "muster-vendor customer import", "customers.csv", "Echo Ltd"},
-	{"", "muster-vendor device-license", "--key acme.key Desk.draft ZTN87-1R20F-8XAJ7-HN2E7-P241S-9BHK1-0S44Y-4ZP2W-KJDY8", "Desk/item-1"},
+	{"", "muster-vendor device-license", "--key acme.key Till.draft ZTN87-1R20F-8XAJ7-HN2E7-P241S-9BHK1-0S44Y-4ZP2W-KJDY8", "Till/item-1"},
 	{"Replace the activation code?", "muster-vendor license new-code", "12", "Buyer 12 Ltd"},
 	{"Issue this device license?", "muster-vendor license license-device", "12 --code X", "Buyer 12 Ltd"},
 	{"Free …?", "muster-vendor license free-seat", "12 --item app --device D", "Buyer 12 Ltd"},

@@ -47,8 +47,9 @@ func TestEachEmptyFlagIsRefused(t *testing.T) { // [ACT-8]
 	var script strings.Builder
 	var wants []string
 	for command, help := range d.helpPages("muster", "muster-vendor", "muster-bench") {
-		own, _, _ := strings.Cut(help, "Global Flags:") // the program's own page has those
-		code := map[string]int{"serve": 78, "run": 125, "use": 125}[strings.TrimPrefix(strings.TrimPrefix(command, "muster-vendor "), "muster ")]
+		_, own, _ := strings.Cut(help, "\nFlags:")
+		own, _, _ = strings.Cut(own, "Global Flags:") // the program's own page has those
+		code := map[string]int{"muster serve": 78, "muster-vendor serve": 78, "muster run": 125, "muster use": 125}[command]
 		for _, m := range flagInHelp.FindAllStringSubmatch(own, -1) {
 			if flag := m[1]; flag != "help" && flag != "version" && !strings.Contains(command, " completion") {
 				fmt.Fprintf(&script, "%s --%s= 2>said || echo \"%[1]s: $? $(head -n 1 said | cut -d: -f2)\"\n", command, flag)
@@ -99,7 +100,7 @@ func TestClearRemoves(t *testing.T) { // [ACT-8]
 		{"muster project edit Team --allow 'ann@*'", "muster project edit Team --clear allow", "muster project show Team", "ann@"},
 		{"true", "muster project edit Team --clear password -y", "muster project show Team --json", `"passwordSet": true`},
 		{"true", "muster project edit Team --clear items", "muster project show Team", "Team/item-1"},
-		{"muster alerts thresholds --uses 77", "muster alerts thresholds --clear uses", "muster alerts show", "77"},
+		{"muster alerts thresholds --uses 77", "muster alerts thresholds --clear uses", "muster alerts show | grep uses", "77"},
 		{"muster alerts portal https://a.example", "muster alerts portal default", "muster alerts show --json", "a.example"},
 		{"true", "muster-vendor revise --key acme.key --clear modules Team.lic -o all.lic && mv all.lic Team.lic", "cat Team.lic", "Modules: QR"},
 		{"muster-vendor license change 12 --term Edition=Gold -y", "muster-vendor license change 12 --clear-term Edition -y",
