@@ -109,6 +109,9 @@ func readDays(cmd *cobra.Command, names ...string) error {
 	return nil
 }
 
+// removes reports whether --remove was given.
+func removes(cmd *cobra.Command) bool { return cmd.Flag("remove").Value.String() == "true" }
+
 // severalOf warns of single names in list flags that look like several.
 func (s *session) severalOf(flags ...string) { s.notices(remote.Several(s.cmd.Flags(), flags...)) }
 

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -26,9 +27,13 @@ func (a *connection) deviceCommands() *cobra.Command {
 		return s.device(http.MethodPost, args[0], "free-seat", &admin.SeatToFree{Item: args[1], Block: block})
 	})
 	free.Flags().BoolVar(&block, "block", false, "also block the device, so that it can't take the seat again")
-	label := a.command("label UUID TEXT", "Set a device's label; an empty text removes it", cobra.ExactArgs(2), func(s *session, args []string) error {
-		return s.device(http.MethodPut, args[0], "label", &admin.DeviceLabel{Label: args[1]})
+	label := a.command("label UUID {TEXT | --remove}", "Set or remove a device's label", cobra.RangeArgs(1, 2), func(s *session, args []string) error {
+		if removes(s.cmd) == (len(args) == 2) {
+			return remote.Usage("give either the label or --remove")
+		}
+		return s.device(http.MethodPut, args[0], "label", &admin.DeviceLabel{Label: strings.Join(args[1:], "")})
 	})
+	label.Flags().Bool("remove", false, "remove the label")
 	history := a.command("history UUID", "Show the latest records of a device", cobra.ExactArgs(1), func(s *session, args []string) error {
 		return s.records(remote.Path("devices", args[0], "history"))
 	})

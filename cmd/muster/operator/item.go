@@ -342,7 +342,11 @@ func (a *connection) rejectUseCommand() *cobra.Command {
 			}
 			*t.into = time.Unix(unix, 0).UTC()
 		}
-		return showAnswer(s, http.MethodPost, remote.Path("devices", uuid.String(), "reject-use"), &in, func(t *table, rejected *admin.RejectedUse) {
+		path := remote.Path("devices", uuid.String(), "reject-use")
+		if err := cli.ConfirmWith(s.cmd, func() (string, error) { return s.rejectQuestion(path, in) }); err != nil {
+			return err
+		}
+		return showAnswer(s, http.MethodPost, path, &in, func(t *table, rejected *admin.RejectedUse) {
 			s.noteLostRecords(rejected.KnownFrom)
 			t.row("ITEM", "PROJECT", "REJECTED")
 			for _, i := range rejected.Items {
@@ -362,5 +366,16 @@ func (a *connection) rejectUseCommand() *cobra.Command {
 	f.StringVar(&in.Item, "item", "", "only of this item, by its name or LICENSE/ITEM")
 	f.StringVar(&in.Reason, "reason", "", "reason, for the audit log")
 	f.BoolVar(&in.DryRun, "dry-run", false, "show what would be rejected, and change nothing")
-	return cmd
+	return cli.Asks(cmd, "first")
+}
+
+func (s *session) rejectQuestion(path string, in admin.UseToReject) (string, error) {
+	if in.DryRun {
+		return "", nil
+	}
+	in.DryRun = true
+	var planned admin.RejectedUse
+	err := s.call(http.MethodPost, path, &in, &planned)
+	return fmt.Sprintf("Reject the use of that time, so far %s? This can't be undone, and your vendor sees it.",
+		words.Plural(planned.Uses(), "scan or page", "scans or pages")), err
 }

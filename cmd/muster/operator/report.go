@@ -49,15 +49,20 @@ func withParameter(path, parameter string) string {
 
 func (a *connection) companyCommand() *cobra.Command {
 	const short = "Show or set the company name on reports"
-	return a.command("company [NAME]", short, cobra.MaximumNArgs(1), func(s *session, args []string) error {
+	cmd := a.command("company [NAME | --remove]", short, cobra.MaximumNArgs(1), func(s *session, args []string) error {
 		method, in := http.MethodGet, any(nil)
-		if len(args) == 1 {
-			method, in = http.MethodPut, admin.Company{Name: args[0]}
+		switch {
+		case removes(s.cmd) && len(args) == 1:
+			return remote.Usage("give either the name or --remove")
+		case removes(s.cmd) || len(args) == 1:
+			method, in = http.MethodPut, admin.Company{Name: strings.Join(args, "")}
 		}
 		return showAnswer(s, method, remote.Path("server", "company"), in, func(t *table, c *admin.Company) {
 			t.row("company", c.Name)
 		})
 	})
+	cmd.Flags().Bool("remove", false, "remove the name")
+	return cmd
 }
 
 func showReport(t *table, r *admin.Report) {

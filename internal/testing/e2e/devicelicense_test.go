@@ -100,8 +100,7 @@ func TestDeviceLicenseOfOperator(t *testing.T) { // [ALONE-2] [ALONE-3]
 	}
 	runsAlone(t, string(public), func(code string) string {
 		c.fails(1, "with --item", "device-license", "issue", code)
-		c.fails(1, "can't be taken back; add --yes", "device-license", "issue", code, "--item", "1001/seats")
-		c.fails(1, "holds a seat of 1001/seats (until ", "device-license", "issue", code, "--item", "1001/seats")
+		c.fails(2, "can't be taken back. Issue it?\nTo agree, add --yes", "device-license", "issue", code, "--item", "1001/seats")
 		text := c.ok(words("device-license issue " + code + " --item 1001/seats --label Press --yes")).stdout
 		c.ok(words("device-license list"), "Press", "1001/seats")
 		c.ok(words("device-license show 1"), "musterdevice1")

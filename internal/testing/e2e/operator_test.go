@@ -217,7 +217,7 @@ func TestAPIProjects(t *testing.T) { // [PRJ-1] [PRJ-3] [PRJ-6]
 	c.fails(program.ExitUsage, "nothing to change", words("project edit 2001-docks")...)
 	c.fails(program.ExitUsage, "not both", words("project edit 2001-docks --enable --disable")...)
 	c.fails(program.ExitUsage, "--password-grace", words("project edit 2001-docks --password-grace soon")...)
-	c.fails(program.ExitUsage, "standard input is empty", words("project edit 2001-docks --password -")...)
+	c.fails(program.ExitUsage, "the password is empty", words("project edit 2001-docks --password -")...)
 	c.fails(program.ExitUsage, "--name", words("project create")...)
 	c.fails(program.ExitFailed, "no item", words("project edit 2001-docks --items 1001/none")...)
 	c.fails(program.ExitFailed, "was made, but", words("project create --name n --items 1001/none")...)

@@ -102,7 +102,7 @@ func TestAPIDevices(t *testing.T) { // [DEV-4] [DEV-5] [CLI-5]
 	c.fails(program.ExitFailed, "choose another time", words("device reject-use "+uuid+" --from 2026-01-01")...)
 	c.fails(program.ExitUsage, "--from", words("device reject-use "+uuid+" --from monday")...)
 	c.fails(program.ExitUsage, `"laptop" is not a UUID`, words("device block laptop")...)
-	c.fails(program.ExitUsage, "is not a UUID", "device", "show", "")
+	c.fails(program.ExitUsage, "is not a UUID", "device", "show", "x")
 	c.fails(program.ExitUsage, `expected "muster device free-seat `, words("device free-seat "+uuid)...)
 	c.fails(program.ExitUsage, "no command", words("device vanish "+uuid)...)
 }

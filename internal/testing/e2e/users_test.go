@@ -43,7 +43,7 @@ func TestAllowListAndFreeSeats(t *testing.T) { // [USER-2] [TOOL-2]
 	start("bob", protocol.OK)
 	c.ok(words("device show "+refused[0].Device), "on 1 machine")
 
-	if out := c.ok(words("seats --key "+key), "2 of 3 in use, 1 free").stdout; strings.Contains(out, "anna") {
+	if out := c.ok(words("seats --key "+secretFile(t, key)), "2 of 3 in use, 1 free").stdout; strings.Contains(out, "anna") {
 		t.Errorf("names are shown without the setting:\n%s", out)
 	}
 	c.ok(words("project edit " + project + " --show-holders"))

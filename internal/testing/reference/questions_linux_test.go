@@ -42,6 +42,7 @@ var questions = []question{
 	{"Stop sending webhooks?", "muster alerts webhook remove", "", "by webhook"},
 	{"Accept … disputed uses?", "muster item accept-disputed", "Scans/item-1", "0 disputed uses of Scans/item-1"},
 	{"Reject … disputed uses?", "muster item reject-disputed", "Scans/item-1", "never draw quota"},
+	{"", "muster device reject-use", "$(cat scanner) --from 2020-01-01", "3 scans or pages"},
 	{"Free …?", "muster item free-seats", "Desk/item-1 --unused-days 30", "allows 1 in 30 days"},
 	{"Remove the account …?", "muster account remove", "anna", "anna"},
 	{"Turn off single sign-on?", "muster sign-on remove", "", "accounts of this server"},
@@ -144,6 +145,7 @@ func TestNothingHappensWithoutConsent(t *testing.T) { // [ACT-6] [ACT-7]
 			t.Errorf("%s: its help declares a question: %v; it is in questions: %v", command, declared, listed)
 		}
 	}
+	d.must("muster device try Scans --uses 3 --yes | awk '/^device/ {print $2}' >scanner")
 	d.must("muster project edit Scans --password password --password-grace 1d --yes")
 	before := d.state()
 	for _, q := range questions {
