@@ -19,6 +19,7 @@ import (
 
 	"muster/engine/session"
 	"muster/internal/accept"
+	"muster/internal/notices"
 	"muster/internal/web"
 	"muster/protocol"
 )
@@ -39,6 +40,7 @@ type HTTP struct {
 	Stats HTTPStats
 
 	config  HTTPConfig
+	notices *notices.Log
 	service *session.Service
 	server  *http.Server
 	addr    net.Addr
@@ -72,7 +74,7 @@ const (
 // NewHTTP makes a front that serves by a service; Start listens.
 func NewHTTP(service *session.Service, c HTTPConfig) *HTTP {
 	c.Guards = c.Guards.withDefaults()
-	h := &HTTP{config: c, service: service, ended: make(chan error, 1)}
+	h := &HTTP{config: c, notices: notices.New(c.Log), service: service, ended: make(chan error, 1)}
 	h.bodies.New = func() any { return new(bytes.Buffer) }
 	h.idle.New = func() any { return &httpBatch{Batch: session.NewBatch(new(session.Backoff), httpBatchRequests)} }
 	h.server = &http.Server{
@@ -228,6 +230,6 @@ func originOf(r *http.Request) string {
 
 // sourceOf returns the address of a device. Behind trusted proxies it is the address that they forward.
 func (h *HTTP) sourceOf(r *http.Request) netip.Addr {
-	addr, _ := netip.ParseAddr(web.ClientOf(r, h.config.Guards.ProxiedFrom))
+	addr, _ := netip.ParseAddr(web.ClientOf(r, h.config.Guards.ProxiedFrom, h.notices))
 	return addr.Unmap()
 }

@@ -2,6 +2,7 @@ package web
 
 import (
 	"context"
+	"fmt"
 	"html/template"
 	"log/slog"
 	"net"
@@ -39,7 +40,7 @@ type Guard struct {
 // Before puts the checks before pages or an API.
 func (g *Guard) Before(next http.Handler) http.Handler {
 	origins := http.NewCrossOriginProtection()
-	origins.SetDenyHandler(g.wall(func(r *http.Request) *Problem {
+	origins.SetDenyHandler(wall(g.Port, g.Notices, func(r *http.Request) *Problem {
 		return Refuse(http.StatusForbidden, "cross-origin", "a web page of %q may not change anything here; behind a proxy, let it pass on the Host header as it came", r.Header.Get("Origin"))
 	}))
 	if g.AnyOrigin != "" {
@@ -56,11 +57,11 @@ func (g *Guard) Before(next http.Handler) http.Handler {
 func (g *Guard) addressed(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		peer := HostOf(r.RemoteAddr)
-		if client := ClientOf(r, g.ProxiedFrom); client != peer {
+		if client := ClientOf(r, g.ProxiedFrom, g.Notices); client != peer {
 			of := *r
 			of.RemoteAddr = net.JoinHostPort(client, "0")
 			r = &of
-		} else if IsLoopback(peer) && !FromLoopback(r) && !within(peer, g.ProxiedFrom) {
+		} else if IsLoopback(peer) && isForwarded(r) && !within(peer, g.ProxiedFrom) {
 			g.Notices.Tell(slog.LevelWarn, "proxy", 1, "a proxy on this machine forwards requests to "+g.Port+" and is not named: all who come through it count as one source; name it: "+g.AllowProxy+" "+SourceOf(r).String())
 		}
 		next.ServeHTTP(w, r)
@@ -69,11 +70,11 @@ func (g *Guard) addressed(next http.Handler) http.Handler {
 
 // wall refuses every request: for programs with a problem document, for people
 // with a page that needs nothing else of this server.
-func (g *Guard) wall(refuse func(*http.Request) *Problem) http.Handler {
+func wall(port string, log *notices.Log, refuse func(*http.Request) *Problem) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		p := refuse(r)
 		from := SourceOf(r).String()
-		g.Notices.Tell(slog.LevelWarn, p.Kind()+" "+from, 1, "a request to "+g.Port+" was refused: "+p.Detail, "from", from)
+		log.Tell(slog.LevelWarn, p.Kind()+" "+from, 1, "a request to "+port+" was refused: "+p.Detail, "from", from)
 		if !strings.Contains(r.Header.Get("Accept"), "text/html") {
 			p.Write(w)
 			return
@@ -112,7 +113,7 @@ func secured(next http.Handler) http.Handler {
 // whose name was made to point here (DNS rebinding) shares its origin with this
 // API, and the Host header is what gives it away; an IP address cannot be rebound.
 func (g *Guard) hostChecked(next http.Handler) http.Handler {
-	refuse := g.wall(func(r *http.Request) *Problem {
+	refuse := wall(g.Port, g.Notices, func(r *http.Request) *Problem {
 		return Refuse(http.StatusMisdirectedRequest, "unknown-host", "this server is not known as %q; open it by its IP address, or let its operator allow the name: %s %s", HostOf(r.Host), g.AllowHost, HostOf(r.Host))
 	})
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -154,15 +155,10 @@ func IsLoopback(host string) bool {
 	return isLoopbackName(host) || err == nil && ip.Unmap().IsLoopback()
 }
 
-// FromLoopback says whether a request was made on this machine itself. A request
-// through a proxy beside the server was not: the proxy forwards requests from anywhere.
-func FromLoopback(r *http.Request) bool {
-	for _, forwarded := range []string{"Forwarded", "X-Forwarded-For", "X-Real-Ip", "Via"} {
-		if r.Header.Get(forwarded) != "" {
-			return false
-		}
-	}
-	return IsLoopback(HostOf(r.RemoteAddr))
+// isForwarded reports whether a request has a header that proxies add.
+func isForwarded(r *http.Request) bool {
+	headers := []string{"Forwarded", "X-Forwarded-For", "X-Real-Ip", "Via"}
+	return slices.ContainsFunc(headers, func(name string) bool { return r.Header.Get(name) != "" })
 }
 
 // SourceOf is the network that a request comes from: an IPv4 address or an IPv6
@@ -185,23 +181,34 @@ func sourceOf(hostPort string) netip.Prefix {
 // ClientOf is the address that a request comes from: of the connection or, if that
 // is a trusted proxy's, the last one of X-Forwarded-For that is none. Proxies append
 // to that header the address that connected to them; earlier entries may be forged.
-func ClientOf(r *http.Request, proxies []netip.Prefix) string {
+//
+// An entry that can't be read is logged and gives [unknownClient]. The proxy's own address might lie in a licensed network.
+func ClientOf(r *http.Request, proxies []netip.Prefix, log *notices.Log) string {
 	client := HostOf(r.RemoteAddr)
 	if !within(client, proxies) {
 		return client
 	}
-	list := strings.Split(strings.Join(r.Header.Values("X-Forwarded-For"), ","), ",")
-	for _, before := range slices.Backward(list) {
-		addr, err := netip.ParseAddr(strings.TrimSpace(before))
+	forwarded := r.Header.Values("X-Forwarded-For")
+	if len(forwarded) == 0 { // the proxy's own request, such as a health check
+		return client
+	}
+	for _, entry := range slices.Backward(strings.Split(strings.Join(forwarded, ","), ",")) {
+		addr, err := netip.ParseAddr(HostOf(strings.TrimSpace(entry))) // Azure's gateway adds the port
 		if err != nil {
-			break
+			log.Tell(slog.LevelWarn, "forwarded", 1, "a proxy sent an X-Forwarded-For that can't be read, so its client counts as "+
+				unknownClient+"; configure the proxy to send the client's IP address", "proxy", client, "entry", fmt.Sprintf("%.64s", entry))
+			return unknownClient
 		}
-		if client = addr.Unmap().String(); !within(client, proxies) {
+		client = addr.Unmap().String()
+		if !within(client, proxies) {
 			break
 		}
 	}
 	return client
 }
+
+// unknownClient is the address of a client whose proxy has not named it.
+const unknownClient = "0.0.0.0"
 
 func within(client string, networks []netip.Prefix) bool {
 	addr, err := netip.ParseAddr(client)

@@ -6,6 +6,9 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/netip"
 	"strings"
 	"testing"
 
@@ -251,6 +254,31 @@ func TestPreflight(t *testing.T) {
 	} {
 		if got := answer.Header.Get(name); got != want {
 			t.Errorf("%s: %q, want %q", name, got, want)
+		}
+	}
+}
+
+// A device behind a proxy counts by its own address, also with a port. It never counts as the proxy, which is licensed here.
+func TestForwardedAddressOfDevice(t *testing.T) {
+	w := newWorld(t)
+	w.stop()
+	w.config.HTTP, w.config.HTTPProxies = "127.0.0.1:0", []netip.Prefix{netip.MustParsePrefix("127.0.0.1/32")}
+	w.start()
+	networks := license.Field{Name: "Networks", Value: "127.0.0.1/32, 10.5.0.0/16"}
+	key, err := license.ParseLicenseKey(w.importItems(item("scans", "scan", "100", networks)))
+	must(t, err)
+	for forwarded, served := range map[string]bool{"10.5.0.7:51234": true, "192.0.2.1:51234": false, "unknown": false} {
+		proxy := httptest.NewServer(&httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {
+			r.Out.URL.Scheme, r.Out.URL.Host = "http", w.p.HTTP.Addr().String()
+			r.Out.Header.Set("X-Forwarded-For", forwarded)
+		}})
+		defer proxy.Close()
+		key.Addresses[0].Transport, key.Addresses[0].HostPort = "http", proxy.Listener.Addr().String()
+		c, err := client.New(client.Options{LicenseKey: key.String(), Vendor: w.ring})
+		must(t, err)
+		defer c.Close()
+		if _, err := c.CheckIn(t.Context(), client.Use{Product: "DBR", Version: 11}); (err == nil) != served {
+			t.Errorf("a device at %s got %v, want served = %v", forwarded, err, served)
 		}
 	}
 }
