@@ -282,6 +282,7 @@ type Config struct {
 	TLS         bool   // with a certificate that the server makes, unless Cert is given
 	Cert, Key   string // files in PEM form
 	Hosts       []string
+	PlainHTTP   bool // without TLS, other machines are served too
 	ProxiedFrom []netip.Prefix
 
 	Passphrase []byte             // of the signing key, or the PIN of its token; nil leaves it locked
@@ -353,7 +354,7 @@ func (s *Server) listen() error {
 		s.CustomerURL = s.customerURL()
 	}
 	s.serve(staff, "the staff's port", s.staff(), secure)
-	s.serve(customers, "the customers' port", s.customers(), secure)
+	s.serve(customers, "the customers' port", s.customers(), secure, api.UnattendedPaths...)
 	return nil
 }
 
@@ -395,9 +396,14 @@ func (s *Server) tls() (secure *tls.Config, err error) {
 	return secure, err
 }
 
-func (s *Server) serve(l net.Listener, name string, handler http.Handler, secure *tls.Config) {
+// serve serves a port. For open, see [web.PlainHTTP].
+func (s *Server) serve(l net.Listener, name string, handler http.Handler, secure *tls.Config, open ...string) {
 	port := web.Port{
 		Name: name, TLS: secure, Connections: &web.Connections{Max: connectionsMax, Known: s.config.ProxiedFrom}, Trust: "muster-vendor --ca", Notices: s.notices,
+		PlainHTTP: web.PlainHTTP{
+			Allowed: s.config.PlainHTTP, Proxies: s.config.ProxiedFrom, Open: open,
+			TLSFlag: "--tls or --tls-cert", ProxyFlag: "--proxied-from", AllowFlag: "--plain-http",
+		},
 		Failed: func(err error) { s.config.Log.Error(name+" ended; start the server again", "error", err) },
 	}
 	s.ports = append(s.ports, port.Serve(l, handler))

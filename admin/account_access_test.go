@@ -395,24 +395,3 @@ func TestHeaders(t *testing.T) {
 		}
 	}
 }
-
-// Metrics are open to this machine, but not to whom a proxy on it forwards.
-func TestMetricsLoopback(t *testing.T) {
-	b := newBed(t)
-	for _, c := range []struct {
-		remote, header string
-		status         int
-	}{
-		{"127.0.0.1:1", "", ok}, {"[::1]:1", "", ok}, {"[::ffff:127.0.0.1]:1", "", ok}, {"10.0.0.77:1", "", who},
-		{"127.0.0.1:1", "X-Forwarded-For", who}, {"127.0.0.1:1", "Forwarded", who}, {"127.0.0.1:1", "Authorization", who},
-	} {
-		r := request("", "GET", "/metrics", noBody)
-		r.RemoteAddr = c.remote
-		if c.header != "" {
-			r.Header.Set(c.header, "Bearer wrong")
-		}
-		if answer := b.send(r); answer.StatusCode != c.status {
-			t.Errorf("from %s with %q: %d, want %d", c.remote, c.header, answer.StatusCode, c.status)
-		}
-	}
-}

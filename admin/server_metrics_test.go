@@ -139,16 +139,3 @@ func TestOpenMetrics(t *testing.T) {
 		t.Errorf("%s: %s", w.Header().Get("Content-Type"), got)
 	}
 }
-
-// The operator may close the metrics to this machine too.
-func TestMetricsToken(t *testing.T) {
-	b := newBed(t)
-	c := b.config()
-	c.MetricsToken = true
-	b.handler = New(c).Handler()
-	r := request("", "GET", "/metrics", noBody)
-	r.RemoteAddr = "127.0.0.1:1"
-	if answer := b.send(r); answer.StatusCode != who {
-		t.Errorf("without a token: %d", answer.StatusCode)
-	}
-}

@@ -93,7 +93,7 @@ type Config struct {
 	// AlertLinkLocal lets mails and webhooks go to link-local and metadata addresses.
 	AlertLinkLocal bool
 	Offline        bool // no vendor is contacted [LINK-5]
-	MetricsToken   bool // /metrics asks for a token from this machine too
+	AdminPlainHTTP bool // without TLS, the admin port serves other machines too
 	MetricsOpen    bool // serve the port Metrics without TLS and without a token
 	MetricsItems   *int // /metrics has series for so many of the fullest items, and for no project; nil: for all
 
@@ -169,7 +169,10 @@ func (c Config) withDefaults() Config {
 // Witness is what a witness uses of the configuration.
 func (c Config) Witness() replica.WitnessConfig {
 	c = c.withDefaults()
-	return replica.WitnessConfig{Data: c.Data, Log: c.Log, SegmentBytes: c.SegmentBytes, DiskFloor: c.DiskFloor, Metrics: c.Metrics, Free: c.Free}
+	return replica.WitnessConfig{
+		Data: c.Data, Log: c.Log, SegmentBytes: c.SegmentBytes, DiskFloor: c.DiskFloor, Free: c.Free,
+		Metrics: c.Metrics, MetricsOpen: c.MetricsOpen,
+	}
 }
 
 // CertKeyFile holds the private key of the certificate in admin.CertFile.

@@ -127,9 +127,9 @@ func (s *Server) openPlane() error {
 	}
 	s.Plane, err = adminserver.Open(&s.Parts, adminserver.Config{
 		Replica: s.Replica, Cluster: s.Cluster(),
-		Ports: c.AdminPorts, Listen: c.Admin, TLS: secure, Cert: c.AdminCert, Key: c.AdminKey, Hosts: c.AdminHosts, Proxies: c.AdminProxies, Metrics: c.Metrics, MetricsToken: c.MetricsToken,
+		Ports: c.AdminPorts, Listen: c.Admin, TLS: secure, Cert: c.AdminCert, Key: c.AdminKey, Hosts: c.AdminHosts, Proxies: c.AdminProxies, Metrics: c.Metrics,
 		AlertInterval: c.AlertInterval, AlertLinkLocal: c.AlertLinkLocal, Offline: c.Offline, Backups: s.backupFolder(),
-		MetricsOpen: c.MetricsOpen, MetricsItems: c.MetricsItems, Presets: c.Presets,
+		PlainHTTP: c.AdminPlainHTTP, MetricsOpen: c.MetricsOpen, MetricsItems: c.MetricsItems, Presets: c.Presets,
 		ProjectPasswords: c.ProjectPasswords.applyTo(s.Identity),
 	})
 	if err == nil && s.Replica != nil {

@@ -14,8 +14,6 @@ import (
 	"muster/internal/web/rest"
 )
 
-const metricsPath = "/metrics"
-
 func aliveRoute() route {
 	return route{Method: "GET", Path: "/healthz", Handler: rest.Plain(monitoring.Alive, plainText),
 		Summary: "Check that the process is running"}
@@ -26,17 +24,9 @@ func monitoringRoutes() []route {
 		aliveRoute(),
 		{Method: "GET", Path: "/readyz", Handler: plain(sayReady, plainText),
 			Summary: "Check whether licenses can be signed; if not, the status is 503"},
-		{Method: "GET", Path: metricsPath, Needs: access.Auditor, Handler: plain(sendMetrics, plainText),
-			Summary: "Show the metrics for Prometheus; this machine needs no token"},
+		{Method: "GET", Path: "/metrics", Needs: access.Auditor, Handler: plain(sendMetrics, plainText),
+			Summary: "Show the metrics for Prometheus"},
 	}
-}
-
-// neededRole is that of the route. As on a license server, this machine gets the metrics without a token.
-func (x *apiRequest) neededRole() access.Role {
-	if x.route.Path == metricsPath && web.FromLoopback(x.r) && x.r.Header.Get("Authorization") == "" {
-		return access.Nobody
-	}
-	return x.route.Needs
 }
 
 func sayReady(x *apiRequest) error {

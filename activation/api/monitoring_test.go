@@ -15,7 +15,7 @@ import (
 func (b *bed) wantMetrics(lines ...string) {
 	b.t.Helper()
 	r := request("GET", "/metrics", nil)
-	r.RemoteAddr = "127.0.0.1:1"
+	r.Header.Set("Authorization", "Bearer "+localToken)
 	got := b.send(b.staff, r).Body.String()
 	for _, line := range lines {
 		if !strings.Contains(got, "\n"+line+"\n") {
@@ -37,11 +37,11 @@ func TestHealthAndMetrics(t *testing.T) {
 	b.call("POST", "signer/unlock", Passphrase{"passphrase"}, 200, nil)
 	b.call("GET", "/readyz", nil, 200, nil)
 
-	proxied := request("GET", "/metrics", nil)
-	proxied.RemoteAddr = "127.0.0.1:1"
-	proxied.Header.Set("X-Forwarded-For", "192.0.2.1")
-	if w := b.send(b.staff, proxied); w.Code != 401 {
-		t.Errorf("through a proxy, without a token: %d, want 401", w.Code)
+	local := request("GET", "/metrics", nil)
+	local.RemoteAddr = "127.0.0.1:1"
+	const advice = "muster-vendor token create --name prometheus --role auditor"
+	if w := b.send(b.staff, local); w.Code != 401 || !strings.Contains(w.Body.String(), advice) {
+		t.Errorf("from loopback, without a token: %d %s, want 401 with %q", w.Code, w.Body, advice)
 	}
 }
 

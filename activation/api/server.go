@@ -163,6 +163,10 @@ func (s *Server) guard() *web.Guard {
 // Staff is the API for the vendor's people and programs.
 func (s *Server) Staff() http.Handler { return s.Guarded(rest.Mux(s.staffRoutes(), s.serve)) }
 
+// UnattendedPaths begin the paths that applications and license servers call on their own, with an address that
+// they have stored. They are served without TLS too: a refusal would stop applications, and the code is already sent.
+var UnattendedPaths = []string{codeKeyPath, "/api/v1/licenses"}
+
 // Customers is the API for customers.
 func (s *Server) Customers() http.Handler {
 	guard := s.guard()
@@ -200,7 +204,7 @@ func (x *apiRequest) enter() (err error) {
 		if err == nil {
 			web.NameCaller(x.r.Context(), string(codeHolder), x.who.Who())
 		}
-	} else if x.who, err = x.access.Authorize(accounts.Scope(x.neededRole()), x.r); err == nil {
+	} else if x.who, err = x.access.Authorize(accounts.Scope(x.route.Needs), x.r); err == nil {
 		x.r = x.r.WithContext(x.who.With(x.r.Context()))
 	}
 	if err != nil {

@@ -1,6 +1,7 @@
 package hostedtest
 
 import (
+	"context"
 	"net/http"
 	"path/filepath"
 
@@ -62,6 +63,13 @@ func (s *Server) URL() string { return "http://" + s.Config.Admin }
 // Call makes a request of the admin API. path is below /api/v1/.
 func (s *Server) Call(method, path string, in, out any) error {
 	return call(*s.admin, method, path, in, out)
+}
+
+// Metrics is the text of /metrics.
+func (s *Server) Metrics() (string, error) {
+	admin := *s.admin
+	err := admin.Call(context.Background(), http.MethodGet, "/metrics", nil, nil)
+	return string(admin.Raw), err
 }
 
 // NewToken makes a token that may write.

@@ -76,19 +76,17 @@ type Setup struct {
 // Config is what a control is made of.
 type Config struct {
 	accounts.Config
-	Store        *objects.Store
-	Audit        *audit.Log
-	MetricsToken bool        // loopback needs a token for scope metrics too
-	Leaderless   func() bool // this node of a cluster sees no leader, so nothing can be stored
+	Store      *objects.Store
+	Audit      *audit.Log
+	Leaderless func() bool // this node of a cluster sees no leader, so nothing can be stored
 }
 
 // Control decides who may do what.
 type Control struct {
 	*accounts.Control
-	store        *objectStore
-	alone        *aloneStore
-	metricsToken bool
-	leaderless   func() bool
+	store      *objectStore
+	alone      *aloneStore
+	leaderless func() bool
 }
 
 // New makes a control.
@@ -96,8 +94,7 @@ func New(c Config) *Control {
 	store := newObjectStore(c.Store, c.Audit)
 	return &Control{
 		Control: accounts.New(policy, store, c.Config), store: store,
-		alone: &aloneStore{stored: store, steps: map[string]int64{}}, metricsToken: c.MetricsToken,
-		leaderless: c.Leaderless,
+		alone: &aloneStore{stored: store, steps: map[string]int64{}}, leaderless: c.Leaderless,
 	}
 }
 
@@ -129,9 +126,6 @@ func (c *Control) Authorize(wanted Scope, r *http.Request) (accounts.Caller, err
 	if who, ok := r.Context().Value(vouchedKey{}).(accounts.Caller); ok {
 		web.NameCaller(r.Context(), string(who.Scope), who.Who())
 		return who, nil
-	}
-	if wanted == ScopeMetrics && !c.metricsToken && web.FromLoopback(r) && r.Header.Get("Authorization") == "" {
-		wanted = ScopeNone
 	}
 	if _, err := r.Cookie(SessionCookie); err != nil {
 		return c.Control.Authorize(wanted, r)

@@ -75,6 +75,8 @@ The staff's port belongs inside your network. The customers' port has their port
 	f.BoolVar(&s.TLS, "tls", false, "serve both ports under TLS, with a certificate that the server makes")
 	f.StringVar(&s.Cert, "tls-cert", "", "certificate for both ports, a file in PEM form")
 	f.StringVar(&s.Key, "tls-key", "", "its private key")
+	f.BoolVar(&s.PlainHTTP, "plain-http", false,
+		"serve both ports to other machines without TLS; passwords, tokens and codes then cross the network in clear text")
 	f.StringArrayVar(&s.Hosts, "host", nil, "name by which the server is reached, beside the one in --url (repeatable)")
 	f.StringArrayVar(&s.proxies, "proxied-from", nil, "network of reverse proxies whose X-Forwarded-For is trusted (repeatable)")
 	f.StringVar(&s.Vendor, "vendor", "", "name of your company, which creates a signing key on a new directory")

@@ -11,12 +11,12 @@ scrape_configs:
     static_configs:
       # For a cluster, list each node. A load balancer would hide the leader, whose metrics most alerts need.
       - targets: ["127.0.0.1:48080"]
-    # From another machine, or with --metrics-token:
-    #   muster token create --name prometheus --scope metrics
-    # authorization:
-    #   credentials_file: /etc/prometheus/muster.token
+    # Make this file, beside this one and readable by Prometheus:
+    #   muster token create --name prometheus --scope metrics >muster.token
+    authorization:
+      credentials_file: muster.token
     # A target's host name must be in the server's setting admin-host (MUSTER_ADMIN_HOST).
-    # For a container, or with admin-tls, also copy admin.crt from the server's data directory:
+    # Another machine or a container needs admin-tls. Copy admin.crt from the server's data directory:
     # scheme: https
     # tls_config:
     #   ca_file: /etc/prometheus/admin.crt

@@ -157,6 +157,11 @@ func (c *Control) authenticate(r *http.Request) (Caller, error) {
 	if cookie, err := r.Cookie(c.policy.SessionCookie); err == nil && header == "" {
 		return within(r.Context(), c.store.Read, func(tx Tx) (Caller, error) { return c.bySession(tx, cookie.Value) })
 	}
+	if header == "" && r.URL.Path == "/metrics" {
+		return Caller{}, unauthorized(`the metrics need a token: run "%s token create --name prometheus --%s %s" on the server's machine, `+
+			`save the token in a file, and name that file in Prometheus's scrape job as "authorization: {credentials_file: FILE}"`,
+			c.policy.Program, c.policy.ScopeWord, c.policy.Scopes[0])
+	}
 	who, err := c.byHeader(r.Context(), header)
 	if p, ok := errors.AsType[*web.Problem](err); ok && p.Status == http.StatusUnauthorized && header != "" {
 		from := web.SourceOf(r).String()

@@ -9,6 +9,7 @@
 // [PageOf] and [CursorOf], and answers with [WriteJSON], [WriteText] or
 // [WriteTable].
 //
+// A [Port] without TLS refuses other machines, see [PlainHTTP].
 // A [Guard] stands before pages and API alike; it also finds out whom a trusted
 // proxy speaks for. [SourceOf] is the network that a request comes from. A [Backoff]
 // makes whoever guesses secrets wait. [Connections] keep room for those who are known, and a

@@ -24,10 +24,15 @@ type Port struct {
 	Trust   string
 	Notices *notices.Log
 	Failed  func(error) // the port ended without a shutdown
+	// PlainHTTP says whom the port serves if it has no TLS.
+	PlainHTTP PlainHTTP
 }
 
 // Serve serves a port until it is shut down.
 func (p Port) Serve(l net.Listener, handler http.Handler) *http.Server {
+	if p.TLS == nil && !p.PlainHTTP.Allowed {
+		handler = p.refusePlainHTTP(handler)
+	}
 	server := &http.Server{
 		Handler: p.Connections.weighing(handler), ReadHeaderTimeout: 10 * time.Second, ReadTimeout: time.Minute,
 		WriteTimeout: time.Minute, IdleTimeout: 2 * time.Minute, MaxHeaderBytes: 32 << 10, ErrorLog: log.New(portLog(p), "", 0),

@@ -42,10 +42,10 @@ type Config struct {
 	Listen        string         // host:port of the admin API, "": none
 	TLS           *tls.Config    // nil: none
 	Cert, Key     string         // files of the operator's certificate, "" for none
+	PlainHTTP     bool           // without TLS, other machines are served too
 	Hosts         []string       // names under which it is reached
 	Proxies       []netip.Prefix // networks of proxies whose X-Forwarded-For is believed
 	Metrics       string         // host:port for health and metrics alone, "": the admin API's
-	MetricsToken  bool           // /metrics asks for a token from this machine too
 	MetricsOpen   bool           // serve the port Metrics without TLS and without a token
 	MetricsItems  *int           // see [metrics.Selection]; nil: all
 	AlertInterval time.Duration
@@ -164,7 +164,7 @@ func (a *Server) open() error {
 	ctx, cancel := context.WithCancel(context.Background())
 	a.endLoops = cancel
 	a.handler = a.newHandler()
-	a.serve(l, a.config.TLS, a.handler, parts.AdminConnectionsMax).RegisterOnShutdown(a.API.EndEvents)
+	a.serve(l, a.config.TLS, a.config.PlainHTTP, a.handler, parts.AdminConnectionsMax).RegisterOnShutdown(a.API.EndEvents)
 	a.remote.reopen()
 	if err := storage.WriteFile(a.server.Path(admin.URLFile), []byte(a.URL+"\n")); err != nil {
 		return err
@@ -185,7 +185,7 @@ func (a *Server) open() error {
 		scheme, secure, handler = "http://", nil, a.API.OpenHandler()
 	}
 	a.MetricsURL = scheme + web.Reachable(l.Addr().String())
-	a.serve(l, secure, healthHandler(handler), parts.MetricsConnectionsMax)
+	a.serve(l, secure, a.config.PlainHTTP || a.config.MetricsOpen, healthHandler(handler), parts.MetricsConnectionsMax)
 	return nil
 }
 
@@ -206,7 +206,7 @@ func (a *Server) apiConfig(token string) admin.Config {
 		Hosts: a.config.Hosts, ProxiedFrom: a.config.Proxies, LocalToken: token, URL: a.URL, Backups: a.config.Backups,
 		AlertInterval: a.config.AlertInterval, AlertReach: outbound.Reach{LinkLocal: a.config.AlertLinkLocal, Flag: "--alert-link-local"},
 		Presets: a.config.Presets, ProjectPasswords: a.config.ProjectPasswords,
-		Offline: a.config.Offline, MetricsToken: a.config.MetricsToken, Metrics: a.newRegistry(), Log: a.server.Log,
+		Offline: a.config.Offline, Metrics: a.newRegistry(), Log: a.server.Log,
 	}
 }
 
@@ -330,10 +330,14 @@ type served struct {
 }
 
 // serve serves a port until Close.
-func (a *Server) serve(l *lent, secure *tls.Config, handler http.Handler, connectionsMax int) *http.Server {
+func (a *Server) serve(l *lent, secure *tls.Config, plainHTTP bool, handler http.Handler, connectionsMax int) *http.Server {
 	connections := &web.Connections{Max: a.server.WithinFiles(connectionsMax), Known: a.config.Proxies}
 	port := web.Port{
 		Name: "the admin port", TLS: secure, Connections: connections, Trust: "muster --ca", Notices: a.server.Notices,
+		PlainHTTP: web.PlainHTTP{
+			Allowed: plainHTTP, Proxies: a.config.Proxies,
+			TLSFlag: "--admin-tls", ProxyFlag: "--admin-proxied-from", AllowFlag: "--admin-plain-http",
+		},
 		Failed: func(err error) {
 			a.server.Log.Error("an HTTP port ended; devices are served on", "address", l.Addr(), "error", err)
 		},

@@ -120,8 +120,17 @@ func removedNodeEnds(t *testing.T, off bool) {
 func TestWitnessOfOldEpochEnds(t *testing.T) {
 	t.Parallel()
 	a, b, w := startTwoForWitness(t)
+	w.config.Metrics = freeport.Must(t)
 	stop := startWitness(t, w)
 	proof.Until(t, "all nodes vote", func() bool { return len(a.node().Replica.Members().Group.Voters) == 3 })
+	closed, err := http.Get("http://" + w.config.Metrics + "/metrics")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer closed.Body.Close()
+	if closed.StatusCode != http.StatusForbidden {
+		t.Errorf("the metrics without metrics-open: %s, want 403", closed.Status)
+	}
 	tell(t, []*member{a, b}, "kept")
 	proof.Until(t, "b has it", func() bool { return noted1(b) == "kept" })
 	a.end()
@@ -131,7 +140,7 @@ func TestWitnessOfOldEpochEnds(t *testing.T) {
 	}
 	b.start()
 	proof.Until(t, "b serves alone", serves(b))
-	w.config.Metrics = "127.0.0.1:0"
+	w.config.Metrics, w.config.MetricsOpen = "127.0.0.1:0", true
 	again, err := replica.OpenWitness(w.config.Witness())
 	if err != nil {
 		t.Fatal(err)

@@ -67,6 +67,7 @@ type WitnessConfig struct {
 	SegmentBytes int64  // of its log; 0: the default
 	DiskFloor    uint64 // bytes that should be free
 	Metrics      string // host:port for health and metrics, "": none
+	MetricsOpen  bool   // a witness knows no tokens, so it shows its metrics only with this
 	// Free is how many bytes are free on the disk of the data directory; nil: what the file
 	// system says.
 	Free func() (uint64, error)

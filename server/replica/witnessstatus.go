@@ -147,7 +147,14 @@ func (w *Witness) openMetrics() error {
 		})},
 	}))
 	mux := http.NewServeMux()
-	mux.Handle("GET /metrics", registry.Handler(w.log))
+	if w.config.MetricsOpen {
+		mux.Handle("GET /metrics", registry.Handler(w.log))
+	} else {
+		mux.HandleFunc("GET /metrics", func(rw http.ResponseWriter, _ *http.Request) {
+			http.Error(rw, "a witness can't check tokens; start it with --metrics-open to show its metrics to all who reach this port",
+				http.StatusForbidden)
+		})
+	}
 	mux.HandleFunc("GET /healthz", func(rw http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(rw, "ok\n") })
 	mux.HandleFunc("GET /readyz", func(rw http.ResponseWriter, _ *http.Request) {
 		if !w.seesLeader() {
@@ -159,6 +166,7 @@ func (w *Witness) openMetrics() error {
 	port := web.Port{Name: "the port of metrics", Connections: &web.Connections{Max: parts.MetricsConnectionsMax}, Notices: w.notices, Failed: func(err error) {
 		w.log.Error("the port of metrics ended; the witness votes on", "address", l.Addr(), "error", err)
 	}}
+	port.PlainHTTP.Allowed = true // it takes no secrets
 	w.http = port.Serve(l, mux)
 	return nil
 }

@@ -55,6 +55,8 @@ func (c *serveConfig) flags(f *pflag.FlagSet) {
 	f.StringVar(&c.Admin, "admin", c.Admin, "address of the portal, the admin API and metrics")
 	f.StringSliceVar(&c.AdminHosts, "admin-host", nil, "host name of the admin API, in addition to loopback names and IP addresses; can be given several times")
 	f.StringSliceVar(&c.AdminProxiedFrom, "admin-proxied-from", nil, "networks of HTTP proxies in front of the admin API whose X-Forwarded-For is trusted, such as 127.0.0.1/32")
+	f.BoolVar(&c.AdminPlainHTTP, "admin-plain-http", false,
+		"serve portal and API to other machines without TLS; passwords and tokens then cross the network in clear text")
 	f.BoolVar(&c.AdminTLS, "admin-tls", false, "serve the admin API under TLS; without --admin-cert, the server creates a certificate for itself")
 	f.StringVar(&c.AdminCert, "admin-cert", "", "PEM file with the certificate and its chain for the admin API; read again when it changes")
 	f.StringVar(&c.AdminKey, "admin-key", "", "PEM file with the private key for --admin-cert")
@@ -103,7 +105,6 @@ func (c *serveConfig) flags(f *pflag.FlagSet) {
 	f.BoolVar(&c.AlertLinkLocal, "alert-link-local", false, "allow emails, webhooks and requests to vendors to link-local and cloud metadata addresses")
 	f.BoolVar(&c.ContactVendors, "contact-vendors", true, "allow activation by code, and the daily contact with the vendors of licenses that were activated so")
 	f.StringVar(&c.Metrics, "metrics-listen", "", "separate address for health and metrics, such as :9464 (default: only on the admin address)")
-	f.BoolVar(&c.MetricsToken, "metrics-token", false, "require a token (scope metrics) for /metrics from this machine too")
 	f.BoolVar(&c.MetricsOpen, "metrics-open", false,
 		"serve the --metrics-listen address without TLS and without a token; only for a network that has nothing but Prometheus")
 	f.StringVar(&c.MetricsItems, "metrics-items", "all",

@@ -13,12 +13,6 @@ import (
 	"muster/internal/input"
 )
 
-func TestMetricsTokenFlag(t *testing.T) {
-	if given, err := configured(t, "--metrics-token"); err != nil || !given.MetricsToken {
-		t.Errorf("--metrics-token sets %v, %v", given.MetricsToken, err)
-	}
-}
-
 // configured is the settings that a server gets from its command line, the environment and the file of settings.
 func configured(t *testing.T, args ...string) (c serveConfig, err error) {
 	t.Helper()

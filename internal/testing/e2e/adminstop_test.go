@@ -27,7 +27,7 @@ func TestIdleConnectionsKeepNobodyOut(t *testing.T) {
 			}
 			defer c.Close()
 		}
-		for path, status := range map[string]int{"/healthz": 200, "/readyz": 200, "/metrics": 200, "/api/v1/items": map[bool]int{true: 401, false: 404}[url == w.p.Plane.URL]} {
+		for path, status := range map[string]int{"/healthz": 200, "/readyz": 200, "/metrics": 401, "/api/v1/items": map[bool]int{true: 401, false: 404}[url == w.p.Plane.URL]} {
 			answer, err := client.Get(url + path)
 			if err != nil {
 				t.Fatal(err)

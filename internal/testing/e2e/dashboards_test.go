@@ -68,7 +68,7 @@ func TestDashboards(t *testing.T) {
 		terms("first-pack", "Packs", "scan", "100", 10), terms("second-pack", "Packs", "scan", "100", 400)))
 	s.call(http.MethodPost, "alerts/check", nil, nil)
 	load := s.metricsLoad()
-	p := startPrometheus(t, []string{s.p.Plane.URL, demo.facts["admin API"]})
+	p := startPrometheus(t, []string{s.config.Data, demo.facts["data"]})
 	p.has("the first scrape", "count(muster_checkpoint_pause_seconds_count) == 2", load)
 	s.untilCheckpoint()
 	for _, name := range []string{"overview", "licensing", "internals"} {
@@ -105,7 +105,7 @@ func TestDashboardsShowEveryModel(t *testing.T) {
 	prometheusPath(t)
 	w, items := &showcase{world: newWorld(t)}, itemOfEachModel()
 	w.project("All", w.licenseFile("100001", "200001", 1, items...))
-	p, noLoad := startPrometheus(t, []string{w.p.Plane.URL}), func() {}
+	p, noLoad := startPrometheus(t, []string{w.config.Data}), func() {}
 	proof.Until(t, "the first scrape", func() bool { return p.series("muster_item_info") > 0 })
 	overview, licensing := readDashboard(t, "overview"), readDashboard(t, "licensing")
 	for _, fields := range items {

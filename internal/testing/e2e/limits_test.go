@@ -2,7 +2,6 @@ package e2e
 
 import (
 	"io"
-	"net/http"
 	"regexp"
 	"strings"
 	"testing"
@@ -15,7 +14,7 @@ import (
 // mustExport checks how often /metrics has each text at the start of a line.
 func (w *world) mustExport(want map[string]int) {
 	w.t.Helper()
-	answer, err := http.Get(w.p.Plane.URL + "/metrics")
+	answer, err := w.getMetrics()
 	if err != nil {
 		w.t.Fatal(err)
 	}

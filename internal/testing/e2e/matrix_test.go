@@ -47,7 +47,6 @@ func ask(t *testing.T, method, url string, header http.Header, body string) repl
 	r, err := http.NewRequestWithContext(t.Context(), method, url, strings.NewReader(body))
 	must(t, err)
 	r.Header.Set("Content-Type", "application/json")
-	r.Header.Set("X-Forwarded-For", "192.0.2.1") // this machine would need no token for metrics
 	for name, values := range header {
 		r.Header[name] = values
 	}

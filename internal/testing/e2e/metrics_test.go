@@ -1,53 +1,56 @@
 package e2e
 
 import (
-	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
 	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"muster/internal/accounts"
+	"muster/admin"
 	"muster/license"
 )
 
-// With --metrics-token this machine needs a token too, of scope metrics or more.
-func TestServeMetricsToken(t *testing.T) {
+// getWithToken makes a request as Prometheus does. token may be "".
+func getWithToken(t *testing.T, url, token string) (*http.Response, error) {
+	t.Helper()
+	r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, url, nil)
+	must(t, err)
+	if token != "" {
+		r.Header.Set("Authorization", "Bearer "+token)
+	}
+	return noRedirects.Do(r)
+}
+
+// localToken is the token of the machine in a data directory.
+func localToken(t *testing.T, data string) string {
+	t.Helper()
+	return strings.TrimSpace(readFile(t, filepath.Join(data, admin.TokenFile)))
+}
+
+// getMetrics requests /metrics with the machine's token.
+func (w *world) getMetrics() (*http.Response, error) {
+	return getWithToken(w.t, w.p.Plane.URL+"/metrics", localToken(w.t, w.config.Data))
+}
+
+// The metrics need a token on the server's own machine too, and the refusal has the command that makes one. [OPS-11]
+func TestMetricsNeedToken(t *testing.T) {
 	c := newCLI(t)
-	metrics := func(token string) int {
-		t.Helper()
-		r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, c.p.Plane.URL+"/metrics", nil)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if token != "" {
-			r.Header.Set("Authorization", "Bearer "+token)
-		}
-		answer, err := noRedirects.Do(r)
-		if err != nil {
-			t.Fatal(err)
-		}
-		answer.Body.Close()
-		return answer.StatusCode
+	url := c.p.Plane.URL + "/metrics"
+	refused := ask(t, http.MethodGet, url, nil, "")
+	advice := regexp.MustCompile(`"muster (token create [a-z -]+)`).FindStringSubmatch(refused.text)
+	if refused.status != http.StatusUnauthorized || advice == nil {
+		t.Fatalf("without a token: %d %.300s, want 401 with a command", refused.status, refused.text)
 	}
-	if got := metrics(""); got != http.StatusOK {
-		t.Errorf("without the setting: %d", got)
-	}
-	var made accounts.Token
-	if err := json.Unmarshal([]byte(c.ok(words("token create --name prometheus --scope metrics --json")).stdout), &made); err != nil {
-		t.Fatal(err)
-	}
-	c.stop()
-	c.config.MetricsToken = true // as --metrics-token sets it
-	c.start()
-	for token, want := range map[string]int{"": http.StatusUnauthorized, "wrong": http.StatusUnauthorized, made.Secret: http.StatusOK} {
-		if got := metrics(token); got != want {
-			t.Errorf("with the token %.12q: %d, want %d", token, got, want)
+	made := strings.TrimSpace(c.ok(words(advice[1])).stdout)
+	for token, want := range map[string]int{"wrong": http.StatusUnauthorized, made: http.StatusOK} {
+		if got := ask(t, http.MethodGet, url, http.Header{"Authorization": {"Bearer " + token}}, ""); got.status != want {
+			t.Errorf("with the token %.12q: %d, want %d", token, got.status, want)
 		}
 	}
 }
@@ -56,7 +59,7 @@ func TestServeMetricsToken(t *testing.T) {
 func TestOpenMetricsPort(t *testing.T) {
 	c := newCLI(t)
 	c.stop()
-	c.config.Metrics, c.config.MetricsOpen, c.config.MetricsToken, c.config.AdminTLS = "127.0.0.1:0", true, true, true
+	c.config.Metrics, c.config.MetricsOpen, c.config.AdminTLS = "127.0.0.1:0", true, true
 	c.start()
 	for path, want := range map[string]int{"/metrics": http.StatusOK, "/readyz": http.StatusOK, "/api/v1/server": http.StatusNotFound} {
 		r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, c.p.Plane.MetricsURL+path, nil)
@@ -116,7 +119,7 @@ func TestSeriesAreDocumented(t *testing.T) {
 	credit := terms("credit", "Other", "scan", "1000", 30, license.Field{Name: "Credit", Value: "10"})
 	w.importItems(item("scans", "scan", "1000"), credit,
 		item("slots", "concurrent-device", "10"), item("seats", "device-yearly", "10"))
-	answer, err := http.Get(w.p.Plane.URL + "/metrics")
+	answer, err := w.getMetrics()
 	if err != nil {
 		t.Fatal(err)
 	}

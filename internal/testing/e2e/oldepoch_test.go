@@ -48,7 +48,7 @@ func scanned(ctx context.Context, t *testing.T, s *bench.Server) (uses uint64) {
 // body is what a server answers under a path, whatever the status.
 func body(t *testing.T, s *bench.Server, path string) string {
 	t.Helper()
-	answer, err := http.Get(s.URL + path)
+	answer, err := getWithToken(t, s.URL+path, localToken(t, s.DataDir()))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"net/url"
@@ -16,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"muster/admin"
 	"muster/bench"
 	"muster/client"
 	"muster/internal/freeport"
@@ -46,17 +48,24 @@ type prometheusServer struct {
 }
 
 // startPrometheus runs one with the example configuration and the rules, sped up,
-// and with more arguments.
-func startPrometheus(t *testing.T, urls []string, more ...string) *prometheusServer {
+// and with more arguments. servers are the data directories of those that it scrapes.
+func startPrometheus(t *testing.T, servers []string, more ...string) *prometheusServer {
 	server, tool := prometheusPath(t)
 	dir := t.TempDir()
 	config, err := os.ReadFile("../../../deploy/prometheus/prometheus.yml")
 	if err != nil {
 		t.Fatal(err)
 	}
-	targets := strings.ReplaceAll(strings.Join(urls, `", "`), "http://", "")
-	text := strings.ReplaceAll(string(config), "127.0.0.1:48080", targets)
-	text = strings.ReplaceAll(text, "_interval: 15s", "_interval: 1s")
+	text, job, _ := strings.Cut(strings.ReplaceAll(string(config), "_interval: 15s", "_interval: 1s"), "scrape_configs:\n")
+	text += "scrape_configs:\n"
+	for i, data := range servers { // each has its own token, and so its own job
+		name := fmt.Sprint("muster-", i)
+		token := mustMuster(t, "token", "create", "--name", "prometheus", "--scope", "metrics", "--data", data)
+		must(t, os.WriteFile(filepath.Join(dir, name+".token"), []byte(token), 0o600))
+		target := strings.TrimPrefix(strings.TrimSpace(readFile(t, filepath.Join(data, admin.URLFile))), "http://")
+		text += strings.NewReplacer("job_name: muster", "job_name: "+name, "muster.token", name+".token",
+			`["127.0.0.1:48080"]`, `["`+target+`"]`+"\n        labels: {job: muster}").Replace(job)
+	}
 	rules, err := os.ReadFile("../../../deploy/prometheus/rules.yml")
 	if err != nil {
 		t.Fatal(err)
@@ -195,7 +204,7 @@ func TestNativeHistograms(t *testing.T) {
 	proof.Long(t)
 	prometheusPath(t)
 	s := newShowcase(t)
-	p := startPrometheus(t, []string{s.p.Plane.URL}, "--enable-feature=native-histograms")
+	p := startPrometheus(t, []string{s.config.Data}, "--enable-feature=native-histograms")
 	load := s.metricsLoad()
 	for range 100 {
 		load()
@@ -223,7 +232,7 @@ func TestNativeHistograms(t *testing.T) {
 // and how many values it has.
 func (s *showcase) classicMedian(name string) (below, above, count float64) {
 	s.t.Helper()
-	answer, err := noRedirects.Get(s.p.Plane.URL + "/metrics")
+	answer, err := s.getMetrics()
 	if err != nil {
 		s.t.Fatal(err)
 	}

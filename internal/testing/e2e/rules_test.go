@@ -42,7 +42,7 @@ func scrape(t *testing.T, servers []*bench.Server) scraped {
 			}
 			all[fmt.Sprintf("%s{instance=%q,job=\"muster\"%s}", name, "node-"+bench.NodeName(i), labels)] = fmt.Sprint(v)
 		}
-		answer, err := noRedirects.Get(s.URL + "/metrics")
+		answer, err := getWithToken(t, s.URL+"/metrics", localToken(t, s.DataDir()))
 		if err != nil {
 			add("up", "", 0)
 			continue

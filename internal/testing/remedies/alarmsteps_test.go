@@ -89,10 +89,13 @@ func (s *scene) series(expression string) (list string) {
 
 func (s *scene) scrape() (all []string) {
 	if s.host == nil {
-		return []string{s.get(http.DefaultClient, s.server.URL()+"/metrics")}
+		metrics, err := s.server.Metrics()
+		s.must(err)
+		return []string{metrics}
 	}
 	for _, letter := range slices.Sorted(maps.Keys(s.hosts)) {
-		metrics, _ := s.hosts[letter].run("sh", "-c", "curl -sf http://127.0.0.1:48080/metrics && echo up 1 || echo up 0")
+		metrics, _ := s.hosts[letter].sudo(`curl -sf --oauth2-bearer "$(cat /var/lib/muster/local.token)" ` +
+			"http://127.0.0.1:48080/metrics && echo up 1 || echo up 0")
 		all = append(all, metrics)
 	}
 	return all
