@@ -185,8 +185,6 @@ func TestOrdersFindCustomersByMail(t *testing.T) {
 		{`"organization": "li+shop@example.org", "name": "Li"`, "C000008"},
 		{`"name": "Li", "contacts": ["li+shop@example.org"]`, "C000008"},
 		{`"name": "M. Rossi", "contacts": ["maria@example.org"]`, "C000009"},
-		{`"contacts": ["maria@example.org"]`, "C000010"}, // two customers have it now
-		{`"contacts": ["maria@example.org"]`, "C000010"},
 	} {
 		var e Entitlement
 		b.call("POST", "entitlements", `{"template": "one", "customer": {`+c.customer+`}}`, 201, &e)
@@ -194,6 +192,8 @@ func TestOrdersFindCustomersByMail(t *testing.T) {
 			t.Errorf("%s: sold to %s, want %s", c.customer, e.Organization, c.want)
 		}
 	}
+	shared := tableCase{table: "Email,Article\nmaria@example.org,one", refusal: "Maria Rossi (1) and M. Rossi (C000009)"}
+	b.importTwice("entitlement-import", shared, b.salesTexts)
 	for query, want := range map[string]int{
 		"li%2Bshop@example.org": 2, "IT@shared.example&sort=license": 2, "@shared": 2, "nobody@example.org": 0, "@": 0,
 	} {

@@ -33,7 +33,6 @@ func TestRowsAfterASale(t *testing.T) {
 		{"two notes", orders + "1,one,A", orders + "1,one,B\n1,one,B", orders + "1,one,B,north\n1,one,B,south", 3},
 		{"two unused cells", orders + "1,one,A", "", receipts + "1,one,first,B\n1,one,second,B", 3},
 		{"two buyers at one address", names + "Bern" + maria, "", names + "Basel" + maria, 2},
-		{"an address that is shared since", names + maria + "\nLi" + maria, names + maria, names + maria + ",B", 3},
 		{"by hand, and a similar name", "", names + "M. Rossi" + maria, names + "M. Rossi" + maria + ",B", 2},
 		{"by hand, and a receipt", "", receipts + "1,one,R-1", receipts + "1,one,R-1,B", 2},
 		{"by hand, and no further cell", "", "", receipts + "1,one", 1},

@@ -167,9 +167,10 @@ func sharingMailWith(tx *store.Tx, given *Customer) (*Directory, error) {
 }
 
 // customerOfOrder returns the customer of an order. An existing one is not changed.
-func (cl Clerk) customerOfOrder(tx *store.Tx, in *Customer) (c Customer, warnings []string, err error) {
+func (cl Clerk) customerOfOrder(tx *store.Tx, order *Order) (c Customer, warnings []string, err error) {
+	in := &order.Customer
 	if in.Organization == "" {
-		return cl.customerByMail(tx, *in)
+		return cl.customerByMail(tx, *in, order.byVisitor)
 	}
 	row, found, err := Customers.One(tx, "organization = ?", in.Organization)
 	if err != nil {
@@ -187,13 +188,19 @@ func (cl Clerk) customerOfOrder(tx *store.Tx, in *Customer) (c Customer, warning
 }
 
 // customerByMail finds a customer without a number by name and mail address, or makes a new one.
-func (cl Clerk) customerByMail(tx *store.Tx, in Customer) (c Customer, warnings []string, err error) {
+// A visitor who starts a trial is never asked to choose among customers, and must not learn their names.
+func (cl Clerk) customerByMail(tx *store.Tx, in Customer, isVisitor bool) (c Customer, warnings []string, err error) {
 	candidates, err := sharingMailWith(tx, &in)
 	if err != nil {
 		return c, nil, err
 	}
 	if known := candidates.withMail(&in); known != nil {
 		return *known, known.Ignored(&in), nil
+	}
+	if !isVisitor {
+		if err := candidates.checkNotShared(&in, "customer.name"); err != nil {
+			return c, nil, err
+		}
 	}
 	switch visitor, err := visitorOf(tx, candidates, &in); {
 	case err != nil:

@@ -3,6 +3,8 @@ package sale
 import (
 	"strings"
 	"testing"
+
+	"muster/activation/store"
 )
 
 func (s *shop) sellTo(customer string) Entitlement {
@@ -46,8 +48,6 @@ func TestOrderFindsItsCustomerByNumberOrByNameAndAddress(t *testing.T) {
 		{"a number alone finds its customer", `"organization": "C000001"`, "C000001 Beta"},
 		{"another name is another customer", `"name": "Gamma", ` + reseller, "C000002 Gamma"},
 		{"another address is another customer", `"name": "Beta", "contacts": ["b@example.org"]`, "C000003 Beta"},
-		{"a shared address alone is a new customer", reseller, "C000004 reseller@example.org"},
-		{"that one is found again", reseller, "C000004 reseller@example.org"},
 		{"an address in place of a number is an address", `"organization": "b@example.org"`, "C000003 Beta"},
 		{"an unknown number is a new customer", `"organization": "7", "name": "Beta", ` + reseller, "7 Beta"},
 	} {
@@ -75,4 +75,20 @@ func TestRestoreSkipsCustomerNumbersThatMayBeLost(t *testing.T) {
 	s := newShop(t)
 	s.write(SkipCustomerNumbers)
 	s.want("the next number", s.sellTo(`"name": "Beta"`).Organization, "C100001")
+}
+
+// [ACT-4]
+func TestSharedAddressAloneIsRefused(t *testing.T) {
+	s := newShop(t)
+	const shared, advice = `"contacts": ["it@example.org"]`, "such as Beta (7) and Gamma (8); give the buyer's customer number"
+	do(s, s.PutCustomer, `"organization": "7", "name": "Beta", `+shared)
+	do(s, s.PutCustomer, `"organization": "8", "name": "Gamma", `+shared)
+	refuse(s, s.TakeOrder, `"template": "monthly", "customer": {`+shared+`}`, advice)
+	refuse(s, s.TakeOrder, `"template": "monthly", "customer": {"organization": "IT@example.org"}`, advice)
+	table := get(s, func(tx *store.Tx) (*Directory, error) { return DirectoryOf(tx, store.Filter{}) })
+	_, err := table.Find(&Customer{Contacts: []string{"it@example.org"}})
+	wantRefusal(t, "a row of a table", err, advice)
+	s.want("with a number", s.sellTo(`"organization": "8", `+shared).Customer, "Gamma")
+	s.want("with a name", s.sellTo(`"name": "Beta", `+shared).Organization, "7")
+	s.want("a visitor's trial", s.startTrial("it@example.org").Customer, "it@example.org")
 }

@@ -103,6 +103,25 @@ func (d *Directory) withMailAlone(given *Customer) *Customer {
 	return nil
 }
 
+// checkNotShared refuses a buyer without a name whose addresses belong to several customers. field is for the refusal.
+func (d *Directory) checkNotShared(given *Customer, field string) error {
+	if given.HasName() || len(given.Contacts) == 0 {
+		return nil
+	}
+	rarest := slices.MinFunc(given.MailKeys(), func(a, b string) int { return len(d.byMail[a]) - len(d.byMail[b]) })
+	var owners []string
+	for _, c := range d.byMail[rarest] {
+		if len(c.missingMails(given)) == 0 {
+			owners = append(owners, fmt.Sprintf("%s (%s)", c.Name, cmp.Or(c.Organization, "new")))
+		}
+		if len(owners) == 2 {
+			return web.Invalid(field, "several customers have the address %s, such as %s and %s; "+
+				"give the buyer's customer number, or the name with the address", rarest, owners[0], owners[1])
+		}
+	}
+	return nil
+}
+
 // sharersMax bounds the work for an address that many customers have. 1.0.0 joined only so many of them.
 const sharersMax = 10
 
@@ -147,7 +166,7 @@ func (d *Directory) Find(given *Customer) (*Customer, error) {
 		return nil, web.Invalid("name", "%d customers are called %q; give the customer number, such as %s or %s",
 			len(namesakes), given.Name, namesakes[0].Organization, namesakes[1].Organization)
 	}
-	return nil, nil
+	return nil, d.checkNotShared(given, "name")
 }
 
 // SameName compares names without regard to case and blanks.
