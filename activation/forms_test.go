@@ -21,7 +21,6 @@ import (
 	"muster/internal/outbound"
 	"muster/internal/testing/proof"
 	"muster/internal/testing/testclock"
-	"muster/internal/testing/walk"
 )
 
 // visitor is somebody of the staff, whose browser runs no script.
@@ -193,16 +192,7 @@ func TestWebhookForm(t *testing.T) {
 // filled are the values of a form, in pairs, as a page shows it.
 func (v *visitor) filled(page, action string) (pairs []string) {
 	v.b.t.Helper()
-	form, err := walk.Form(v.opens(v.b.StaffURL+"/"+page), action)
-	if err != nil || form == nil {
-		v.b.t.Fatalf("%s has no form for %s: %v", page, action, err)
-	}
-	for name, values := range form {
-		for _, value := range values {
-			pairs = append(pairs, name, value)
-		}
-	}
-	return pairs
+	return v.formIn(v.opens(v.b.StaffURL+"/"+page), action)
 }
 
 // The form of the mail server keeps settings that it does not show. The password and the trust are

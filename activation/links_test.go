@@ -28,7 +28,7 @@ func TestEveryLinkAndButton(t *testing.T) {
 			first := b.sold("Röntgen & Söhne GmbH")
 			b.sold("Käse, 100 % Bio")
 			b.call("POST", "entitlements/"+first.License+"/activation", `{"servers": ["`+one+`"]}`, nil)
-			walker := &walk.Visitor{T: t, Send: staff.sees, Skip: func(path string) bool {
+			walker := &walk.Visitor{T: t, Send: staff.sees, Changes: b.auditLength, Skip: func(path string) bool {
 				return path == "/logout" || path == "/security/accounts/bob" || path == "/security/password" // they end the login, or need the password
 			}}
 			pages := walker.Links("/")
@@ -42,12 +42,24 @@ func TestEveryLinkAndButton(t *testing.T) {
 	}
 }
 
+// auditLength is the number of the newest entry in the audit log.
+func (b *bed) auditLength() int {
+	var log struct{ Entries []struct{ Number int } }
+	b.call("GET", "audit?limit=1", "", &log)
+	return log.Entries[0].Number
+}
+
 // sees opens a path of the staff's portal, or sends a form to it.
 func (v *visitor) sees(path string, form url.Values) walk.Answer {
 	v.b.t.Helper()
-	ask := func() (*http.Response, error) { return v.Get(v.b.StaffURL + path) }
+	return v.seesAt(v.b.StaffURL+path, form)
+}
+
+func (v *visitor) seesAt(address string, form url.Values) walk.Answer {
+	v.b.t.Helper()
+	ask := func() (*http.Response, error) { return v.Get(address) }
 	if form != nil {
-		ask = func() (*http.Response, error) { return v.PostForm(v.b.StaffURL+path, form) }
+		ask = func() (*http.Response, error) { return v.PostForm(address, form) }
 	}
 	r, err := ask()
 	if err != nil {

@@ -143,16 +143,11 @@ func askChange(r *request, before *api.Entitlement) (string, error) {
 		lines = append(lines, change.String())
 	}
 	after := &planned.Entitlement
-	for _, fact := range [][3]any{
-		{"valid until", before.LastDay, after.LastDay}, {"template", before.Template, after.Template},
-		{"order number", before.Order, after.Order}, {"servers", before.ServersMax, after.ServersMax},
-		{"moves", before.MovesMax, after.MovesMax}, {"canceled", before.Canceled, after.Canceled},
-		{"hosted", before.Hosted, after.Hosted}, {"for devices", before.Devices, after.Devices},
-		{"contacts", strings.Join(before.Contacts, ", "), strings.Join(after.Contacts, ", ")},
-	} {
-		if fact[1] != fact[2] {
-			lines = append(lines, fmt.Sprintf("%s: %q → %q", fact[0], fmt.Sprint(fact[1]), fmt.Sprint(fact[2])))
-		}
+	if before.LastDay != after.LastDay {
+		lines = append(lines, fmt.Sprintf("valid until: %q → %q", before.LastDay, after.LastDay))
+	}
+	for _, c := range before.ChangesBesideTerms(after) {
+		lines = append(lines, fmt.Sprintf("%s: %q → %q", strings.ToLower(c.Field), c.Before, c.After))
 	}
 	for _, warning := range append(planned.Losses, after.Warnings...) {
 		lines = append(lines, "warning: "+warning)

@@ -2,6 +2,7 @@ package customer
 
 import (
 	"html/template"
+	"io"
 	"net/http"
 	"slices"
 	"strings"
@@ -92,12 +93,14 @@ func previewActivation(x *pageRequest) error {
 		if err := x.api.Change(http.MethodPost, pages.At("licenses", p.License.License, "activation-preview"), in, p.Binding); err != nil {
 			return err
 		}
+		x.Previews(p.Binding.Outcome, p.Binding.Last, p.Binding.Moves, p.Binding.Left)
 		return x.Show("check", "Check your server", p)
 	})
 }
 
 func activate(x *pageRequest) error {
-	return x.Submit("activate", func() error { return previewActivation(x) }, func() error {
+	preview := func() error { return previewActivation(x) }
+	return x.Submit("activate", preview, x.Confirmed(preview, func() error {
 		license, form := x.R.PathValue("license"), x.R.PostForm
 		in := api.Activation{Servers: api.Servers(form.Get("servers")), Reason: form.Get("reason")}
 		var done api.Binding
@@ -105,16 +108,23 @@ func activate(x *pageRequest) error {
 			return err
 		}
 		return x.Done(pages.At("licenses", license), "Your license is ready for "+words.Plural(len(done.Servers), "server", "servers")+". Download the file and import it there.")
-	})
+	}))
+}
+
+const statementRoute = "POST /licenses/{license}/statements"
+
+// allowStatement raises the limit of the request's body, but only for a customer with a code.
+func (x *pageRequest) allowStatement(body io.ReadCloser) error {
+	if _, err := x.license(); err != nil {
+		return err
+	}
+	x.R.Body = http.MaxBytesReader(x.W, body, api.StatementMax+formMax)
+	return nil
 }
 
 // giveStatement sends the usage statement that was chosen to the vendor [LEDG-2].
 func giveStatement(x *pageRequest) error {
 	path := pages.At("licenses", x.R.PathValue("license"))
-	if err := x.api.Get(path, &api.License{}); err != nil {
-		return err // a large file is read only for a customer with a code
-	}
-	x.R.Body = http.MaxBytesReader(x.W, x.body, api.StatementMax+formMax)
 	text, chosen, err := web.FormFile(x.R, api.StatementMax)
 	if err == nil && !chosen {
 		err = pages.Problem(http.StatusUnprocessableEntity, "invalid", "file", "Choose the file that your muster server made.")

@@ -15,7 +15,6 @@ import (
 	"errors"
 	"fmt"
 	"html/template"
-	"io"
 	"io/fs"
 	"log/slog"
 	"net/http"
@@ -56,31 +55,31 @@ func New(c Config) *Portal {
 	})}
 	p.site.AddTo(p.mux)
 	for pattern, handle := range map[string]func(*pageRequest) error{
-		"GET /{$}":                                              showStart,
-		"POST /open":                                            openLicense,
-		"POST /lost-code":                                       loseCode,
-		"GET /c/{code}":                                         followLink,
-		"GET /c/{code}/{fingerprint}":                           followLink,
-		"POST /close":                                           closeLicenses,
-		"GET /licenses/{license}":                               showLicense,
-		"POST /licenses/{license}":                              previewActivation,
-		"POST /licenses/{license}/activate":                     activate,
-		"POST /licenses/{license}/statements":                   giveStatement,
-		"GET /licenses/{license}/files/{revision}":              downloadFile,
-		"GET /licenses/{license}/print":                         printLicense,
-		"POST /licenses/{license}/free-seat":                    freeSeat,
-		"POST /licenses/{license}/key":                          showKey,
-		"POST /licenses/{license}/hosting":                      moveToHost,
-		"GET /trial":                                            showTrialOffers,
-		"POST /trial":                                           requestTrial,
-		"GET /trial/{ticket}":                                   showTicket,
-		"POST /trial/{ticket}":                                  startTrial,
-		"GET /logo.png":                                         sendLogo,
-		"GET /device":                                           showDevice,
-		"POST /device":                                          openForDevice,
-		"POST /licenses/{license}/device-code":                  takeDeviceCode,
-		"POST /licenses/{license}/device-licenses":              licenseDevice,
-		"GET /licenses/{license}/device-licenses/{serial}":      showDeviceLicense,
+		"GET /{$}":                                         showStart,
+		"POST /open":                                       openLicense,
+		"POST /lost-code":                                  loseCode,
+		"GET /c/{code}":                                    followLink,
+		"GET /c/{code}/{fingerprint}":                      followLink,
+		"POST /close":                                      closeLicenses,
+		"GET /licenses/{license}":                          showLicense,
+		"POST /licenses/{license}":                         previewActivation,
+		"POST /licenses/{license}/activate":                activate,
+		statementRoute:                                     giveStatement,
+		"GET /licenses/{license}/files/{revision}":         downloadFile,
+		"GET /licenses/{license}/print":                    printLicense,
+		"POST /licenses/{license}/free-seat":               freeSeat,
+		"POST /licenses/{license}/key":                     showKey,
+		"POST /licenses/{license}/hosting":                 moveToHost,
+		"GET /trial":                                       showTrialOffers,
+		"POST /trial":                                      requestTrial,
+		"GET /trial/{ticket}":                              showTicket,
+		"POST /trial/{ticket}":                             startTrial,
+		"GET /logo.png":                                    sendLogo,
+		"GET /device":                                      showDevice,
+		"POST /device":                                     openForDevice,
+		"POST /licenses/{license}/device-code":             takeDeviceCode,
+		"POST /licenses/{license}/device-licenses":         licenseDevice,
+		"GET /licenses/{license}/device-licenses/{serial}": showDeviceLicense,
 		"GET /licenses/{license}/device-licenses/{serial}/file": downloadDeviceLicense,
 	} {
 		p.mux.HandleFunc(pattern, p.serve(handle))
@@ -117,17 +116,20 @@ const formMax = 64 << 10
 // pageRequest is a request of a customer's browser, and what is answered.
 type pageRequest struct {
 	pages.Request
-	api  pages.API
-	body io.ReadCloser // without a limit
+	api pages.API
 }
 
 func (p *Portal) serve(handle func(*pageRequest) error) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		x := &pageRequest{pages.Request{Site: p.site, W: w, R: r}, pages.API{Handler: p.API, Browser: r, Cookies: w.Header(), Carried: []string{api.VisitCookie}}, r.Body}
-		r.Body = http.MaxBytesReader(w, r.Body, formMax)
+		x := &pageRequest{pages.Request{Site: p.site, W: w, R: r}, pages.API{Handler: p.API, Browser: r, Cookies: w.Header(), Carried: []string{api.VisitCookie}}}
+		body := r.Body
+		r.Body = http.MaxBytesReader(w, body, formMax)
 		err := x.readBrand()
+		if err == nil && r.Pattern == statementRoute {
+			err = x.allowStatement(body)
+		}
 		if err == nil {
-			err = handle(x)
+			err = x.Once(&x.api, func() error { return handle(x) })
 		}
 		if err != nil {
 			x.Fail(err, x.entrance)

@@ -45,6 +45,9 @@ func (x *pageRequest) renewals(in api.Renewal) error {
 			return err
 		}
 	}
+	if data.Renewed != nil {
+		x.Previews(data.Renewed.Entitlements)
+	}
 	return x.Show("renewals", "Renewals", &data)
 }
 
@@ -69,15 +72,16 @@ func renew(x *pageRequest) error {
 		if err != nil {
 			return err
 		}
+		preview := func() error { return x.renewals(in) }
 		if !x.R.PostForm.Has("seen") {
-			return x.renewals(in)
+			return preview()
 		}
-		var done api.Renewed
-		if err = x.api.Change(http.MethodPost, "renewals", in, &done); x.Refuse("chosen", err) {
-			return x.renewals(in)
-		} else if err != nil {
-			return err
-		}
-		return x.Done("renewals", words.Plural(len(done.Entitlements), "license is", "licenses are")+" renewed.")
+		return x.Submit("chosen", preview, x.Confirmed(preview, func() error {
+			var done api.Renewed
+			if err := x.api.Change(http.MethodPost, "renewals", in, &done); err != nil {
+				return err
+			}
+			return x.Done("renewals", words.Plural(len(done.Entitlements), "license is", "licenses are")+" renewed.")
+		}))
 	})
 }

@@ -106,30 +106,45 @@ func importTable(x *pageRequest) error {
 	return err
 }
 
-func (x *pageRequest) sendTable(file []byte) (err error) {
-	form, preview := x.R.PostForm, &importPreview{Key: rand.Text()}
-	preview.NoMail = form.Has("noMail")
+func (x *pageRequest) sendTable(file []byte) error {
+	form := x.R.PostForm
 	kind, choice := tableKindOf(form.Get("table")), choiceIn(form)
-	message := pages.Message{Method: http.MethodPost, ContentType: "text/csv", Body: file}
-	if choice.Encode() == form.Get("seen") {
+	data := &importPreview{Key: rand.Text(), NoMail: form.Has("noMail")}
+	message := pages.Message{Method: http.MethodPost, Path: kind.path + "?" + choice.Encode(), ContentType: "text/csv", Body: file}
+	preview := func() error { return x.previewTable(message, *data) }
+	if choice.Encode() != form.Get("seen") || form.Get("key") == "" {
+		return preview()
+	}
+	return x.Confirm(preview, func() error {
 		message.Key = form.Get("key")
-	}
-	if message.Key == "" {
-		choice.Set("dryRun", "yes")
-	}
-	message.Path = kind.path + "?" + choice.Encode()
-	if _, err := x.api.Send(message, &preview.Imported); err != nil {
+		if _, err := x.api.Send(message, &data.Imported); err != nil {
+			return err
+		}
+		return x.Done(kind.Name, data.outcome(kind))
+	})
+}
+
+// previewTable shows what the request of an import would do.
+func (x *pageRequest) previewTable(message pages.Message, data importPreview) (err error) {
+	message.Path += "&dryRun=yes"
+	if _, err := x.api.Send(message, &data.Imported); err != nil {
 		return err
 	}
-	if message.Key != "" {
-		return x.Done(kind.Name, preview.outcome(kind))
-	}
-	if preview.Text, err = input.Text(file); err != nil {
+	if data.Text, err = input.Text(message.Body); err != nil {
 		return err
 	}
-	preview.Seen = preview.choice().Encode()
-	preview.shorten()
-	return x.tables(preview)
+	data.Seen = data.choice().Encode()
+	x.Previews(data.rowFacts())
+	data.shorten()
+	return x.tables(&data)
+}
+
+// rowFacts say what the import does with each row.
+func (p *importPreview) rowFacts() (facts []any) {
+	for _, row := range p.List {
+		facts = append(facts, row.State, row.Organization, row.Mails, row.Sale)
+	}
+	return facts
 }
 
 // ToImport counts the rows without the unpaid ones.

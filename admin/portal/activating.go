@@ -39,14 +39,15 @@ func showActivation(x *pageRequest) (err error) {
 	if data.Target, err = x.projectChoice(data.Projects, data.Vendor); err != nil {
 		return err
 	}
+	x.Previews(data.Items, data.Servers, data.Outcome, data.MovesFrom, data.MovesLeft)
 	return x.Show("activate", "Look before you activate", &data)
 }
 
 func activate(x *pageRequest) error {
-	again := func(x *pageRequest) error { // the vendor may be gone by now
+	again := func() error { // the vendor may be gone by now
 		return x.refuseWith("activate", showActivation(x), showImport)
 	}
-	return x.submit("target", again, func() (err error) {
+	return x.Submit("target", again, x.Confirmed(again, func() (err error) {
 		form := x.R.PostForm
 		in := admin.NewActivation{
 			ActivationLink: x.activationLink(), Trust: form.Get("fingerprint"), Reason: form.Get("reason"),
@@ -64,7 +65,7 @@ func activate(x *pageRequest) error {
 			return err
 		}
 		return x.imported(&result)
-	})
+	}))
 }
 
 // NoTrust is what the form for a vendor's certificate begins with.

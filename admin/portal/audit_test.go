@@ -37,7 +37,7 @@ func TestUndo(t *testing.T) { // [OPS-1]
 	v := b.as(access.RoleAdmin)
 	undo := func(g *got) *got {
 		t.Helper()
-		form := regexp.MustCompile(`action="(audit/\d+/undo)"><input type="hidden" name="to" value="([^"]*)"`).FindStringSubmatch(g.body)
+		form := regexp.MustCompile(`action="(audit/\d+/undo)">.*?name="to" value="([^"]*)"`).FindStringSubmatch(g.body)
 		if form == nil {
 			t.Fatalf("no way to undo it:\n%s", g.body)
 		}

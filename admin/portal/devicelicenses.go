@@ -68,12 +68,15 @@ func previewDeviceLicense(x *pageRequest) error {
 		if err := x.api.Change(http.MethodPost, "device-license-preview", data.Asked, &data.Preview); err != nil {
 			return err
 		}
+		l := data.Preview
+		x.Previews(l.Item, l.Uses, l.Instances, lastDay(l.Until), l.CountsFrom)
 		return x.deviceLicenses(data)
 	})
 }
 
 func issueDeviceLicense(x *pageRequest) error {
-	return x.submit("device-license", showDeviceLicenses, func() error {
+	preview := func() error { return previewDeviceLicense(x) }
+	return x.submit("device-license", showDeviceLicenses, x.Confirmed(preview, func() error {
 		in, err := x.newDeviceLicense()
 		if err != nil {
 			return err
@@ -87,7 +90,7 @@ func issueDeviceLicense(x *pageRequest) error {
 			done = "This license was issued before for the same order, so it takes nothing more."
 		}
 		return x.Done(pages.At("device-licenses", strconv.Itoa(int(issued.Serial))), done)
-	})
+	}))
 }
 
 // deviceLicensePage is one device license, to take to its machine.

@@ -176,7 +176,17 @@ func (x *pageRequest) showPreview(files admin.ImportFiles) (err error) {
 	for i := range data.Preview.Items {
 		data.add(&data.Preview.Items[i], x.nameOf)
 	}
+	x.Previews(data.facts())
 	return x.Show("preview", "Look before you import", data)
+}
+
+// facts are what an import is confirmed for. The sentences of the losses have counts that move.
+func (p *previewPage) facts() []any {
+	facts := []any{p.Preview.Outcome, p.Preview.Removed, p.Target.Home}
+	for _, row := range p.Items {
+		facts = append(facts, row.New, row.Changes, row.Loss != "")
+	}
+	return facts
 }
 
 // termLabels replace names that the API and the commands keep for scripts.
@@ -208,7 +218,8 @@ func importFile(x *pageRequest) error {
 	if err != nil {
 		return err
 	}
-	return x.submit("target", func(x *pageRequest) error { return x.showPreview(files) }, func() error {
+	preview := func() error { return x.showPreview(files) }
+	return x.Submit("target", preview, x.Confirmed(preview, func() error {
 		project, name, err := x.chosenProject()
 		if err != nil {
 			return err
@@ -231,7 +242,7 @@ func importFile(x *pageRequest) error {
 			return err
 		}
 		return x.imported(&result)
-	})
+	}))
 }
 
 // imported says what an import did, and goes on to where its items are.

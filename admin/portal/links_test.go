@@ -54,6 +54,11 @@ func (v *visitor) walker() *walk.Visitor {
 			}
 			return answer
 		},
+		Changes: func() int {
+			var log struct{ Entries []struct{ Number int } }
+			v.call(http.MethodGet, "audit?limit=1", nil, &log)
+			return log.Entries[0].Number
+		},
 		Skip: func(path string) bool {
 			switch path {
 			case "/logout", "/security/accounts/admin", "/security/password": // they end the login, or need the password

@@ -139,7 +139,7 @@ func (p *Portal) serve(rt route) http.HandlerFunc {
 			x.Lasts = append(x.Lasts, forPortal(p.OldKeys(r.Context()))...)
 		}
 		if err == nil {
-			err = rt.handle(x)
+			err = x.Once(&x.api, func() error { return rt.handle(x) })
 		}
 		if err != nil {
 			x.Fail(err, x.forms().Entrance)

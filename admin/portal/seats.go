@@ -38,12 +38,18 @@ func showSeats(x *pageRequest) error {
 	if err := x.api.Get(itemPath(data.Item)+"/seats"+limit, &data.SeatHolders); err != nil {
 		return err
 	}
+	var freeable []int
+	for _, unused := range data.Unused {
+		freeable = append(freeable, unused.Freeable)
+	}
+	x.Previews(freeable)
 	return x.Show("seats", "Seats of "+x.nameOf(data.Item), &data)
 }
 
 // freeUnused frees the seats of an item that were not used for some days.
 func freeUnused(x *pageRequest) error {
-	return x.submit("free-seats", showSeats, func() error {
+	preview := func() error { return showSeats(x) }
+	return x.Submit("free-seats", preview, x.Confirmed(preview, func() error {
 		days, err := x.Whole("days")
 		if err != nil {
 			return err
@@ -61,7 +67,7 @@ func freeUnused(x *pageRequest) error {
 			more = append(more, words.Plural(freed.Deferred, "more is free when its grant ends.", "more are free when their grants end."))
 		}
 		return x.Done(path+"/seats#seats", words.Plural(freed.Freed-freed.Deferred, "seat is", "seats are")+" free.", more...)
-	})
+	}))
 }
 
 // freeSeatPage asks whether to free a seat, and says what will follow.

@@ -109,12 +109,14 @@ func FormFile(r *http.Request, limit int64) (data []byte, chosen bool, err error
 	return files[0], true, nil
 }
 
+// UploadInMemory is above the limit of each form, so no upload goes into a temporary file.
+const UploadInMemory = 32 << 20
+
 // FormFiles is [FormFile] for a field that takes up to most files.
 func FormFiles(r *http.Request, limit int64, most int) (files [][]byte, err error) {
 	tooLarge := Refuse(http.StatusRequestEntityTooLarge, "too-large",
 		"The file is larger than %d MB, which is the limit here. It may be another one than you meant.", limit>>20)
-	const inMemory = 32 << 20 // as in [http.Request.FormFile]
-	switch err := r.ParseMultipartForm(inMemory); {
+	switch err := r.ParseMultipartForm(UploadInMemory); {
 	case errors.As(err, new(*http.MaxBytesError)):
 		return nil, tooLarge
 	case errors.Is(err, http.ErrNotMultipart):

@@ -32,6 +32,8 @@ type Visitor struct {
 	Send func(path string, form url.Values) Answer
 	// Skip says which paths are left alone.
 	Skip func(path string) bool
+	// Changes counts the changes that the server has recorded, for [Visitor.Buttons].
+	Changes func() int
 }
 
 // Links follows every link from these paths on, and returns those that are pages.
@@ -66,8 +68,8 @@ func (v *Visitor) Links(start ...string) (pages []string) {
 	return pages
 }
 
-// Buttons presses every button of these pages once, with the fields as they are, and returns how many there were. What is
-// no longer on a page after other buttons is not pressed.
+// Buttons presses every button of these pages, with the fields as they are, and returns how many there were. What is
+// no longer on a page after other buttons is not pressed. Each form is sent twice, and has to act once.
 func (v *Visitor) Buttons(pages []string) (pressed int) {
 	v.T.Helper()
 	done, alike := map[string]bool{}, map[string]int{}
@@ -85,7 +87,7 @@ func (v *Visitor) Buttons(pages []string) (pressed int) {
 			done[b.String()] = true
 			alike[b.text]++
 			pressed++
-			answer := v.Send(b.action, b.form)
+			answer := v.sendTwice(b)
 			if to := p.resolve(answer.Location); to != "" {
 				answer = v.Send(to, nil)
 			}
@@ -96,6 +98,23 @@ func (v *Visitor) Buttons(pages []string) (pressed int) {
 		}
 	}
 	return pressed
+}
+
+// sendTwice presses a button, and reloads. It returns the first answer.
+func (v *Visitor) sendTwice(b *button) Answer {
+	v.T.Helper()
+	first := v.Send(b.action, b.form)
+	changes := v.Changes()
+	second := v.Send(b.action, b.form)
+	isDownload := first.Page == "" && first.Location == ""
+	showsCode := strings.HasSuffix(b.action, "/code") // the audit log records each look
+	if v.Changes() != changes && !isDownload && !showsCode {
+		v.T.Errorf("the button %q, to %s, acts again when its form is sent again", b.text, b)
+	}
+	if first.Location != "" && second.Location != first.Location {
+		v.T.Errorf("the button %q, to %s, leads to %s, and its repeat to %d %s", b.text, b, first.Location, second.Status, second.Location)
+	}
+	return first
 }
 
 func (v *Visitor) parse(at, text string) *page {

@@ -20,6 +20,9 @@ type API struct {
 	Cookies http.Header // of the answer to the browser: sessions that the API begins and ends
 	Carried []string    // names of the cookies that the API goes by
 	Undo    string      // of the last change, if it can be undone: see [web.UndoHeader]
+
+	changed   bool // a request other than GET has succeeded
+	setCookie bool // a session has begun or ended
 }
 
 // carried are the headers of the browser's request that the API goes by: who it
@@ -112,6 +115,7 @@ func (a *API) Send(m Message, out any) (*Answer, error) {
 	a.Handler.ServeHTTP(got, r)
 	for _, cookie := range got.header.Values("Set-Cookie") {
 		a.Cookies.Add("Set-Cookie", cookie)
+		a.setCookie = true
 	}
 	a.Undo = cmp.Or(got.header.Get(web.UndoHeader), a.Undo)
 	if got.status/100 == 3 { // the router would clean the path: one of its parts is empty, or a dot
@@ -120,6 +124,7 @@ func (a *API) Send(m Message, out any) (*Answer, error) {
 	if got.status >= 400 {
 		return got, problemOf(m, got)
 	}
+	a.changed = a.changed || m.Method != http.MethodGet
 	if out == nil || got.taken {
 		return got, nil
 	}

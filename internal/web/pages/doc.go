@@ -7,7 +7,7 @@
 //  2. adds the assets to its routes with [Site.AddTo] and sends [Policy] with every
 //     page,
 //  3. makes a [Request] for each HTTP request, and names the caller in it,
-//  4. asks its API through an [API], with the browser's own session, and
+//  4. runs its handler in [Request.Once], asks its API through an [API], with the browser's own session, and
 //  5. answers with [Request.Show], after a change with [Request.Done], and to an
 //     error with [Request.Fail].
 //
@@ -24,6 +24,9 @@
 // so that reloading repeats nothing. When the change is refused, [Request.Refuse]
 // keeps the form's values and the reason; the page is shown again, and [Form.Field]
 // puts the reason beside the field that it is about. Secrets do not come back.
+//
+// Each form gets a random id, by which [Request.Once] knows a repeat. A page that asks to confirm something names its
+// facts with [Request.Previews], and its form makes the change through [Request.Confirm].
 //
 // # Addresses
 //

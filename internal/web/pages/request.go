@@ -40,6 +40,11 @@ type Request struct {
 	Place string
 	// Names finds what people call the thing with an id, and returns the id if it has no name; may be nil.
 	Names func(id string) string
+
+	api        *API       // see [Request.Once]
+	result     formResult // for a repeat of the form
+	preview    string     // digest of the facts that the page asks to confirm; "" for none
+	confirming bool       // [Request.Confirm] is checking the preview
 }
 
 // Root is the address of the portal's root, as seen from the page.
@@ -54,6 +59,7 @@ func (x *Request) Root() string {
 // address leaves out what a proxy may have put before it, so http.Redirect, which
 // makes it absolute, won't do.
 func (x *Request) Redirect(to string) error {
+	x.result.to = to
 	if x.R.Header.Get("HX-Request") != "" && to != "" && x.Who.Account == "" {
 		x.W.Header().Set("HX-Refresh", "true") // the page itself leads to the login, and back
 		x.W.WriteHeader(http.StatusOK)
@@ -78,6 +84,7 @@ func (x *Request) Tell(to string, notice Notice) error {
 	if err != nil {
 		return err
 	}
+	x.result.notice = notice
 	x.setNotice(base64.RawURLEncoding.EncodeToString(text), 60)
 	return x.Redirect(to)
 }
@@ -175,6 +182,12 @@ func (x *Request) Show(name, title string, data any) error {
 
 // ShowStatus answers with a page and a status.
 func (x *Request) ShowStatus(status int, name, title string, data any) error {
+	if x.confirming {
+		if x.preview == x.R.PostForm.Get(previewField) {
+			return errConfirmed
+		}
+		status, x.Lasts = http.StatusConflict, append(x.Lasts, outdated)
+	}
 	p := &Page{
 		Site: x.Site, Title: title, Root: x.Root(), Path: cmp.Or(x.Place, strings.TrimPrefix(x.R.URL.Path, "/")),
 		Here: strings.TrimPrefix(x.R.URL.RequestURI(), "/"), Who: x.Who, Admin: x.Admin,
@@ -190,10 +203,11 @@ func (x *Request) ShowStatus(status int, name, title string, data any) error {
 	if err := x.templates()[name]().ExecuteTemplate(&out, frame, p); err != nil {
 		return err
 	}
+	page := x.markForms(out.Bytes())
 	x.W.Header().Set("Content-Type", "text/html; charset=utf-8")
-	x.W.Header().Set("Content-Length", strconv.Itoa(out.Len()))
+	x.W.Header().Set("Content-Length", strconv.Itoa(len(page)))
 	x.W.WriteHeader(status)
-	_, _ = x.W.Write(out.Bytes())
+	_, _ = x.W.Write(page)
 	return nil
 }
 

@@ -39,6 +39,7 @@ type Site struct {
 
 	now       func() time.Time
 	templates func() map[string]lazyTemplate
+	sent      *sentForms
 }
 
 // lazyTemplate parses a page at its first use.
@@ -49,7 +50,7 @@ type lazyTemplate func() *template.Template
 func NewSite(c SiteConfig) *Site {
 	return &Site{
 		Name: c.Name, Foot: c.Foot, Nav: c.Nav, NavFoot: c.NavFoot, Frame: c.Frame, Demo: c.Demo, Log: c.Log,
-		now: c.Now, templates: sync.OnceValue(func() map[string]lazyTemplate { return parseTemplates(c) }),
+		now: c.Now, sent: newSentForms(), templates: sync.OnceValue(func() map[string]lazyTemplate { return parseTemplates(c) }),
 	}
 }
 
