@@ -19,6 +19,7 @@ import (
 
 	"muster/internal/freeport"
 	"muster/internal/remote"
+	"muster/internal/web"
 	"muster/license"
 )
 
@@ -196,6 +197,9 @@ func (s *Server) Restart(o ServerOptions) (err error) {
 		"--listen", cmp.Or(s.addr, host+":0"), "--admin", host + ":0", "--binding", "key", "--log-level", "warn",
 		"--admin-tls=false", // the image's environment turns it on
 	}, o.Args...)
+	if !web.IsLoopback(host) { // it is in a network namespace of its own
+		args = append(args, "--admin-plain-http")
+	}
 	args = append(slices.Clone(o.Under), args...)
 	cmd := exec.Command(args[0], args[1:]...)
 	cmd.Stderr, cmd.Env = o.Stderr, throwawayEnv()
