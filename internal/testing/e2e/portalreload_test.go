@@ -31,7 +31,7 @@ func TestPortalReloadSendsNothing(t *testing.T) {
 
 	b.Open("items/import")
 	b.Do(chromedp.SetUploadFiles("#import-file", []string{saved(t, "new.lic", c.license("1001", 1))}))
-	b.Sees("Look before you import")
+	b.Holds(`document.querySelector('form[action="items/import/now"]') !== null`)
 	b.Click(`form[action="items/import/now"] button`)
 	b.Sees("is imported")
 	b.Holds(`(history.back(), true)`)

@@ -30,19 +30,15 @@ const (
 var postForm = regexp.MustCompile(`<form [^>]*method="post"[^>]*>`)
 
 // markForms adds the hidden fields to the forms of a finished page, so no template can leave them out.
-// data-posted makes the script replace the POST in the browser's history.
-func (x *Request) markForms(page []byte) []byte {
-	from, posted := x.Asked(), ""
+func (x *Request) markForms(page []byte, p *Page) []byte {
+	from := p.Here
 	if x.Who.Account == "" { // the query may hold a login link, or a stranger's text
 		from, _, _ = strings.Cut(from, "?")
 	}
-	if x.R.Method == http.MethodPost {
-		from, posted = x.formPage(), " data-posted"
-	}
-	const hidden = `<input type="hidden" name="%s" value="%s"%s>`
-	fields := fmt.Sprintf(hidden, idField, rand.Text(), "") + fmt.Sprintf(hidden, pageField, html.EscapeString(from), posted)
+	const hidden = `<input type="hidden" name="%s" value="%s">`
+	fields := fmt.Sprintf(hidden, idField, rand.Text()) + fmt.Sprintf(hidden, pageField, html.EscapeString(from))
 	if x.preview != "" {
-		fields += fmt.Sprintf(hidden, previewField, x.preview, "")
+		fields += fmt.Sprintf(hidden, previewField, x.preview)
 	}
 	return postForm.ReplaceAllFunc(page, func(tag []byte) []byte { return fmt.Append(nil, string(tag), fields) })
 }

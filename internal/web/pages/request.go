@@ -193,6 +193,9 @@ func (x *Request) ShowStatus(status int, name, title string, data any) error {
 		Here: strings.TrimPrefix(x.R.URL.RequestURI(), "/"), Who: x.Who, Admin: x.Admin,
 		Brand: x.Brand, Data: data, refused: x.Refused, now: x.Now(), zone: cmp.Or(x.Zone, time.UTC), names: x.Names,
 	}
+	if x.R.PostForm.Has(pageField) {
+		p.Here, p.Posted = x.formPage(), true
+	}
 	frame := cmp.Or(x.Frame, "frame")
 	if x.Frame == "" && (bare[name] || x.Who.Account == "") {
 		frame = "bare"
@@ -203,7 +206,7 @@ func (x *Request) ShowStatus(status int, name, title string, data any) error {
 	if err := x.templates()[name]().ExecuteTemplate(&out, frame, p); err != nil {
 		return err
 	}
-	page := x.markForms(out.Bytes())
+	page := x.markForms(out.Bytes(), p)
 	x.W.Header().Set("Content-Type", "text/html; charset=utf-8")
 	x.W.Header().Set("Content-Length", strconv.Itoa(len(page)))
 	x.W.WriteHeader(status)

@@ -124,6 +124,7 @@ type Page struct {
 	Root   string // address of the portal's root, relative to the page
 	Path   string // of the page, from the root; see [Request.Place]
 	Here   string // the same with its query: a link to a place in the page
+	Posted bool   // it answers a form; Here is then the form's page, and the script makes it the address
 	Who    Visitor
 	Admin  bool // may change things
 	Notice *Notice

@@ -91,12 +91,11 @@
     }
   }, true);
   // A page that answers a form takes the address of the form's page, so that reload and Back send nothing again.
-  document.addEventListener("DOMContentLoaded", () => {
-    const from = document.querySelector("[data-posted]");
-    if (!from) return;
-    document.querySelector("base").href = document.baseURI; // it was relative to the old address
-    history.replaceState(null, "", new URL(from.value, document.baseURI));
-  });
+  const base = document.querySelector("base[data-posted]");
+  if (base) {
+    base.href = document.baseURI; // it was relative to the old address
+    history.replaceState(null, "", new URL(base.dataset.posted, document.baseURI));
+  }
   const mayBeSent = () => document.querySelectorAll("form[data-sent]").forEach((form) => { delete form.dataset.sent; });
   window.addEventListener("pageshow", mayBeSent); // the browser may bring an earlier page back as it was
   document.addEventListener("htmx:afterRequest", mayBeSent);
