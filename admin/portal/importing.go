@@ -180,7 +180,7 @@ func (x *pageRequest) showPreview(files admin.ImportFiles) (err error) {
 	return x.Show("preview", "Look before you import", data)
 }
 
-// facts are what an import is confirmed for. The sentences of the losses have counts that move.
+// facts are for [pages.Request.Previews]. They leave out the sentences of the losses, whose counts move.
 func (p *previewPage) facts() []any {
 	facts := []any{p.Preview.Outcome, p.Preview.Removed, p.Target.Home}
 	for _, row := range p.Items {
