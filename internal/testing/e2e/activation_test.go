@@ -413,7 +413,7 @@ func TestActivationIsCutOff(t *testing.T) {
 				<-child.Ended() // its connections close before it releases the data directory
 				start()
 			}
-			r := runAPI(t, "", "activate", sold.KeyLink, "--new-project", sold.License, "--data", s.DataDir())
+			r := runAPI(t, "", "activate", "--yes", sold.KeyLink, "--new-project", sold.License, "--data", s.DataDir())
 			projects := runAPI(t, "", "project", "list", "--data", s.DataDir()).stdout
 			e := v.entitlement(sold.License)
 			if r.code != 0 || e.Revision != 1 || strings.Count(projects, "\n") != 1+v.sold ||

@@ -73,8 +73,8 @@ func TestLargestBundlesAreKept(t *testing.T) {
 	data, address := node.DataDir(), linesOf(t, node)
 	c.Kill()
 	mustMuster(t, "restore", backup, "--data", data, "--replace", "--yes", "--reason", "a test", "--vendor-key", node.VendorKey())
-	mustMuster(t, "cluster", "recover", "--data", data, "--name", "b", "--address", address, "--listen", address)
+	mustMuster(t, "cluster", "recover", "--yes", "--data", data, "--name", "b", "--address", address, "--listen", address)
 	check(c.Restart(1))
-	untilAccepted(t, c.Servers[1], "alerts", "mail", "remove")
+	untilAccepted(t, c.Servers[1], "alerts", "mail", "remove", "--yes")
 	untilAccepted(t, c.Servers[1], "alerts", "test")
 }

@@ -163,7 +163,7 @@ func (s *clusterStory) steps(r guideRow) map[string]func() *bench.Server {
 			s.do(node.Stop(30 * time.Second))
 			mustMuster(s.T, "restore", backup, "--data", node.DataDir(), "--replace", "--yes",
 				"--vendor-key", node.VendorKey())
-			said := s.cluster(node, "recover", "--name", "b", "--address", address, "--listen", address)
+			said := s.cluster(node, "recover", "--yes", "--name", "b", "--address", address, "--listen", address)
 			if !strings.Contains(said, "Stop them and empty their data directories") || strings.Contains(said, "stop serving") {
 				s.Errorf("%s: the recovery says %q, want that the others have to be stopped", r.happened, said)
 			}

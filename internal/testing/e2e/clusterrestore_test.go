@@ -36,7 +36,7 @@ func TestRestoredNodeInStatements(t *testing.T) {
 		if !strings.Contains(said, "muster cluster recover") {
 			t.Errorf("got %q, want the next step, muster cluster recover", said)
 		}
-		mustMuster(t, "cluster", "recover", "--data", data, "--name", "a", "--address", address, "--listen", address)
+		mustMuster(t, "cluster", "recover", "--yes", "--data", data, "--name", "a", "--address", address, "--listen", address)
 		if err := c.Restart(0); err != nil {
 			t.Fatal(err)
 		}

@@ -392,7 +392,7 @@ func recoverNode(t *testing.T, c *bench.Cluster, i int) {
 		t.Fatal(err)
 	}
 	address := linesOf(t, s)
-	out, err := exec.Command(built(t), "cluster", "recover", "--data", s.DataDir(), "--name", bench.NodeName(i), "--address", address, "--listen", address).CombinedOutput()
+	out, err := exec.Command(built(t), "cluster", "recover", "--yes", "--data", s.DataDir(), "--name", bench.NodeName(i), "--address", address, "--listen", address).CombinedOutput()
 	if err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}

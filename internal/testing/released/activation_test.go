@@ -160,7 +160,7 @@ func TestActivationAtLastRelease(t *testing.T) {
 		vendor("template set scans --items items.yaml --days 365")
 		var sold struct{ Link string }
 		json.Unmarshal([]byte(vendor("entitlement create --name Customer --template scans --license 100001")), &sold)
-		operator("activate " + sold.Link + " --trust " + fingerprint)
+		operator("activate " + sold.Link + " --yes --trust " + fingerprint)
 	})
 	withKey("second.key", func(fingerprint string) {
 		vendor("entitlement change 100001 --term Quota=40")

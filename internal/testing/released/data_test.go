@@ -88,7 +88,7 @@ func openBackup(t *testing.T, r release, p programs) (*server, []call) {
 func openClusterBackup(t *testing.T, r release, p programs) (*server, []call) {
 	t.Helper()
 	s, at := restore(t, r, p, "cluster.tar.zst"), freeport.Must(t)
-	p.must(t, s.Dir, "muster", "cluster", "recover", "--name", "a", "--address", at, "--listen", at, "--data", s.DataDir())
+	p.must(t, s.Dir, "muster", "cluster", "recover", "--yes", "--name", "a", "--address", at, "--listen", at, "--data", s.DataDir())
 	s.start(t, p, readJSON[[]string](t, r.file("settings.json"))...)
 	return s, readJSON[[]call](t, r.file("cluster-calls.json"))
 }

@@ -17,7 +17,7 @@ func TestErasureOfAnOlderBuyer(t *testing.T) {
 	staff, _ := startActivation(t, p, dir)
 	wantZenobia(t, true, staff, host.port(t))
 	p.stderrOf(t, dir, "muster-vendor host add old --host-token-file token --data vendor --address "+host.URL)
-	p.must(t, dir, "muster-vendor", "customer", "erase", "Z", "--data", "vendor")
+	p.must(t, dir, "muster-vendor", "customer", "erase", "Z", "--yes", "--data", "vendor")
 	proof.Until(t, "the erasure is finished", func() bool {
 		_, answer := staff.get(t, "/api/v1/customers/Z/erasure")
 		return strings.Contains(string(answer), `"finished": true`)

@@ -123,7 +123,8 @@ func (r *round) use(f function) {
 		inDoubt = inDoubt || status == http.StatusServiceUnavailable
 		lags := status == http.StatusUnauthorized // this node does not have the session yet
 		unreachable := strings.Contains(string(answer), "or can't be reached")
-		if status == http.StatusServiceUnavailable || lags || unreachable {
+		busy := strings.Contains(string(answer), "another backup is being written") // by the schedule
+		if status == http.StatusServiceUnavailable || lags || unreachable || busy {
 			return fmt.Errorf("%d %s", status, answer)
 		}
 		return nil

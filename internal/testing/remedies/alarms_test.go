@@ -34,7 +34,7 @@ var clusterAlarmRows = []row{{
 	name: "node is away", alarm: "MusterClusterNodeAway", installed: true,
 	given: all(threeNodes, on('c'), stopService, on('a'),
 		eventually(prints("muster status", "license-c .* does not answer"))),
-	manual: remedies{"`muster cluster remove`, `invite`, `join`": all(sudo("muster cluster remove license-c"),
+	manual: remedies{"`muster cluster remove`, `invite`, `join`": all(sudo("muster cluster remove license-c --yes"),
 		join('c', ""))},
 }, {
 	name: "no node to spare", alarm: "MusterClusterAtItsLast", installed: true, given: all(threeNodes, on('c'), stopService),

@@ -285,7 +285,7 @@ def test_lost_events_are_found_at_the_start(shop):
 
 def test_start_keeps_the_changes_of_the_staff(shop):
     plan, _, _ = subscriber(shop, "goodwill@example.org")
-    shop.run(f"muster-vendor entitlement change {shop.licenses(plan)[0]['license']} --last-day {date(40)}")
+    shop.run(f"muster-vendor entitlement change {shop.licenses(plan)[0]['license']} --last-day {date(40)} -y")
     lost = shop.stripe.subscribe("later@example.org", "basic")  # its id is higher, so it is read last
     shop.stripe.invoice(lost, day(30))
     shop.stripe.unsent.clear()
