@@ -19,8 +19,8 @@ import (
 type Addresses struct {
 	// Where devices connect: tcp://host:port, udp://host:port or https://host:port/path.
 	Addresses []string `json:"addresses"`
-	// No addresses were set. A cluster then uses those of its nodes, and a single server the host name of this request
-	// with the ports for devices.
+	// No addresses were set. A cluster then uses those of its nodes, and a single server those on which it listens for
+	// devices. If it listens on all addresses, it uses the host name of this request.
 	Default  bool     `json:"default"`
 	Warnings []string `json:"warnings,omitempty"` // possible mistakes, in sentences
 }
@@ -50,12 +50,17 @@ func (a *shared) addressesOf(cat *catalog.Catalog, r *http.Request) Addresses {
 	return in
 }
 
-// ownAddresses are where a single server that is known by a host name serves devices.
-func (a *shared) ownAddresses(host string) (list []string) {
+// ownAddresses are where a single server serves devices. A port that listens on all addresses gets the host by which
+// the caller knows the server.
+func (a *shared) ownAddresses(known string) (list []string) {
 	list = []string{}
 	for _, at := range []string{"tcp://" + a.DeviceAddr(), a.DeviceURL()} {
 		transport, listens, _ := strings.Cut(at, "://")
-		if _, port, _ := net.SplitHostPort(listens); host != "" && port != "" {
+		host, port, _ := net.SplitHostPort(listens)
+		if host == "" || net.ParseIP(host).IsUnspecified() {
+			host = known
+		}
+		if host != "" && port != "" {
 			list = append(list, transport+"://"+net.JoinHostPort(host, port))
 		}
 	}

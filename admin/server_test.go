@@ -75,7 +75,8 @@ func TestKey(t *testing.T) { // [PRJ-3] [PRJ-4]
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := license.LicenseKey{ProjectID: id, OrganizationID: "2001", Addresses: []license.Address{
+	password := b.Catalog().Projects[1].Password
+	want := license.LicenseKey{ProjectID: id, OrganizationID: "2001", Password: password, Addresses: []license.Address{
 		{Transport: "tcp", HostPort: "10.0.0.5:4808", HandshakeKey: b.Identity.HandshakeKey},
 	}}
 	if diff := cmp.Diff(want, got); diff != "" || len(k.Warnings) != 0 {
@@ -93,6 +94,24 @@ func TestKey(t *testing.T) { // [PRJ-3] [PRJ-4]
 	b.refused(localToken, "GET", projects+"/2001-0/key", noBody, 404, "not-found")
 }
 
+// A port that listens on one address has that in the default key, wherever the admin port is. [PRJ-4]
+func TestDefaultKeyHasTheListenAddress(t *testing.T) {
+	b := newBed(t)
+	id := b.imported()
+	for _, c := range []struct{ listen, http, want string }{
+		{"10.9.0.2:4808", "http://10.9.0.3:4880", "tcp://10.9.0.2:4808 http://10.9.0.3:4880"},
+		{"[2001:db8::2]:4808", "http://[::]:4880", "tcp://[2001:db8::2]:4808 http://10.0.0.5:4880"},
+		{"0.0.0.0:4808", "", "tcp://10.0.0.5:4808"},
+	} {
+		b.TCP, b.HTTP = c.listen, c.http
+		var k LicenseKey
+		b.call(localToken, "GET", projects+"/"+id+"/key", noBody, ok, &k)
+		if got := strings.Join(k.Addresses, " "); got != c.want {
+			t.Errorf("listen %q, http %q: the key has %s, want %s", c.listen, c.http, got, c.want)
+		}
+	}
+}
+
 // What makes a key useless is said with it. [PRJ-4]
 func TestKeyWarnings(t *testing.T) {
 	b := newBed(t)
@@ -104,7 +123,7 @@ func TestKeyWarnings(t *testing.T) {
 	}{
 		{"loopback name", "localhost:48080", ":4808", "", "own machine only", 0},
 		{"loopback address", "[::1]:48080", ":4808", "", "own machine only", 0},
-		{"device port", "10.0.0.5:48080", "127.0.0.1:4808", "", "--listen", 0},
+		{"device port", "10.0.0.5:48080", "127.0.0.1:4808", "", "own machine only", 0},
 		{"disabled", "10.0.0.5:48080", ":4808", `{"disabled": true}`, "162", 0},
 		{"nothing in force", "10.0.0.5:48080", ":4808", `{"disabled": false}`, "no item", 500},
 	} {
@@ -121,6 +140,12 @@ func TestKeyWarnings(t *testing.T) {
 				t.Errorf("warnings %q, want one about %q", k.Warnings, c.warning)
 			}
 		})
+	}
+	b.t, b.TCP = t, "127.0.0.1:4808"
+	var set Addresses
+	b.call(localToken, "PUT", addresses, jsonBody(`{"addresses": ["10.0.0.5"]}`), ok, &set)
+	if !strings.Contains(set.Warnings[0], "--listen") {
+		t.Errorf("warnings %q, want one about --listen", set.Warnings)
 	}
 }
 
