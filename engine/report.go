@@ -34,6 +34,7 @@ func (c *Core) report(d *Decision) {
 	}
 	freed := st.flags&(seatFreed|seatDismissed) != 0 && c.isFreed(st)
 	released := st.flags&seatEnded != 0 && c.mayMissRelease(row, st.item)
+	blocked := row.flags&(flagBlocked|flagSecondary) != 0 && c.blocked(d)
 	project := uint32(st.project)
 	item, uses := c.countReport(d, at, st)
 	if first { // without what was disputed: countReport has taken that out of the lines
@@ -46,7 +47,8 @@ func (c *Core) report(d *Decision) {
 	if outdated && c.tellRevoked(d) {
 		return
 	}
-	if released { // the same answer, but no denial: the device gave the seat back itself
+	// The same answer, but no denial: the device gave the seat back itself, or its next check-in is refused [DEV-5].
+	if released || blocked {
 		c.answerRefused(d, protocol.SeatFreed, item, r.Stream)
 		return
 	}

@@ -57,6 +57,7 @@ var cases = []namedCase{
 	{"events: grace and end of a license, offline", second(graceAndEnd)},
 	{"a used-up quota is reported", second(quotaUsedUp)},
 	{"a freed seat that another device has taken", second(freedSeat)},
+	{"a blocked device stops after a report", second(blockedDevice)},
 	{"an adder", second(adder)},
 	{"repeated codes count once", second(repeatedCodes)},
 	{"terms: values and remaining uses", third(readLicense)},

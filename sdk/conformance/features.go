@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"muster/engine"
 	"muster/license"
 	"muster/sdk/testserver"
 )
@@ -196,6 +197,30 @@ func freedSeat(w *world) {
 	d.reason("")
 	d.end()
 	other.end()
+}
+
+// blockedDevice: its report is counted once, and ends its grant, also for the next run. [DEV-5]
+func blockedDevice(w *world) {
+	options := w.oneDeviceSeat("5")
+	d := w.checkedIn("d", options...)
+	must(w.server.Edit(func(c *engine.Core) error {
+		found, _ := c.FindDevices(&engine.DeviceFilter{}, 0, 1)
+		return c.BlockDevice(found[0].UUID, true)
+	}))
+	d.do("add", "module", "", "count", 3)
+	d.do("start")
+	d.try("send")
+	d.await("ended")
+	d.reason("NO_GRANT")
+	d.end()
+	d = w.device("d", options...)
+	d.do("open")
+	d.reason("NO_GRANT")
+	d.refused("CLIENT_BLOCKED", "checkIn")
+	d.end()
+	if uses, err := w.server.Uses("one"); err != nil || uses != 3 {
+		fail("the server has counted %d, want 3; %v", uses, err)
+	}
 }
 
 func adder(w *world) {
