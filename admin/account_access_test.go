@@ -102,7 +102,7 @@ func (b *bed) accessTable(project string) []accessRow {
 		{"GET", "/api/v1/projects", noBody, who, not, ok, ok, 0},
 		{"POST", "/api/v1/projects", jsonBody(`{"name": "n"}`), who, not, not, created, 0},
 		{"GET", "/api/v1/projects/" + project, noBody, who, not, ok, ok, 0},
-		{"PATCH", "/api/v1/projects/" + project, jsonBody(`{"name": "n"}`), who, not, not, ok, 0},
+		{"PATCH", "/api/v1/projects/" + project, jsonBody(`{"name": "m"}`), who, not, not, ok, 0},
 		{"POST", "/api/v1/projects/" + project + "/erase", jsonBody(`{}`), who, not, not, ok, 0},
 		{"GET", "/api/v1/erasures", noBody, who, not, ok, ok, 0},
 		{"DELETE", "/api/v1/projects/" + project, noBody, who, not, not, conflict, 0}, // it is the default

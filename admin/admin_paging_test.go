@@ -13,7 +13,7 @@ func TestPages(t *testing.T) {
 	b.imported()
 	b.call(localToken, "POST", files, text(b.licenseText("1002", "2001")), created, nil)
 	for i := range 7 {
-		b.call(localToken, "POST", projects, jsonBody(`{"name": "p", "suffix": "p%d"}`, i), created, nil)
+		b.call(localToken, "POST", projects, jsonBody(`{"name": "p%d", "suffix": "p%[1]d"}`, i), created, nil)
 	}
 	read := func(limit int) (items, names []string) {
 		t.Helper()

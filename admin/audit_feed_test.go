@@ -48,7 +48,7 @@ func TestAuditFeed(t *testing.T) {
 			t.Errorf("sent %q, want %q", got, want)
 		}
 	}
-	project := b.imported()
+	project := b.importedOpen()
 	rename := func(name string) {
 		b.call(localToken, "PATCH", projects+"/"+project, jsonBody(`{"name": %q}`, name), ok, nil)
 	}

@@ -46,7 +46,7 @@ func compact(t *testing.T, data []byte) string {
 // and no secret; what changes nothing leaves none.
 func TestAudit(t *testing.T) { // [OPS-1]
 	b := newBed(t)
-	project := b.imported()
+	project := b.importedOpen()
 	device := "/api/v1/devices/" + b.seated(project, 7)
 	public, err := b.Vendor.Public().MarshalText()
 	if err != nil {
@@ -61,7 +61,7 @@ func TestAudit(t *testing.T) { // [OPS-1]
 		{"POST", "/api/v1/license-files", text(b.licenseText("1001", "2001")), ok, ""},
 		{"PATCH", "/api/v1/projects/" + project, jsonBody(`{"name": "Readers"}`), ok, `project.edit ` + project + ` {"name":"DBR"} {"name":"Readers"}`},
 		{"PATCH", "/api/v1/projects/" + project, jsonBody(`{"name": "Readers"}`), ok, ""},
-		{"PATCH", "/api/v1/projects/" + project, jsonBody(`{"password": "of devices"}`), ok, `project.edit ` + project + ` {"passwordGeneration":1,"passwordSet":false} {"passwordGeneration":2,"passwordSet":true}`},
+		{"PATCH", "/api/v1/projects/" + project, jsonBody(`{"password": "of devices"}`), ok, `project.edit ` + project + ` {"passwordGeneration":2,"passwordSet":false} {"passwordGeneration":3,"passwordSet":true}`},
 		{"PATCH", "/api/v1/projects/" + project, jsonBody(`{"name": " "}`), 422, ""},
 		{"PUT", "/api/v1/server/addresses", jsonBody(`{"addresses": ["tcp://a:1"]}`), ok, `server.addresses server {"addresses":null} {"addresses":["tcp://a:1"]}`},
 		{"PUT", "/api/v1/server/addresses", jsonBody(`{"addresses": ["tcp://a:1"]}`), ok, ""},
@@ -72,7 +72,7 @@ func TestAudit(t *testing.T) { // [OPS-1]
 		{"GET", device, noBody, ok, ""},
 		{"GET", "/api/v1/projects/" + project + "/key", noBody, ok, `project.key ` + project + `  {"read":true}`},
 		{"GET", "/api/v1/projects/" + project + "/key", noBody, ok, ""}, // as the portal does each time
-		{"PATCH", "/api/v1/projects/" + project, jsonBody(`{"password": "of others"}`), ok, `project.edit ` + project + ` {"passwordGeneration":2} {"passwordGeneration":3}`},
+		{"PATCH", "/api/v1/projects/" + project, jsonBody(`{"password": "of others"}`), ok, `project.edit ` + project + ` {"passwordGeneration":3} {"passwordGeneration":4}`},
 		{"GET", "/api/v1/projects/" + project + "/key", noBody, ok, `project.key ` + project + `  {"read":true}`},
 		{"GET", "/api/v1/backup", noBody, ok, `server.backup server  {"read":true}`},
 		{"GET", "/api/v1/backup", noBody, ok, `server.backup server  {"read":true}`},

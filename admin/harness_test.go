@@ -132,6 +132,14 @@ func (b *bed) imported() string {
 	return r.Project
 }
 
+// importedOpen is imported for a project without a password, whose answers add no reads to the audit log.
+func (b *bed) importedOpen() string {
+	b.t.Helper()
+	var r ImportResult
+	b.call(localToken, "POST", files+"?noPassword=true", text(b.licenseText("1001", "2001")), http.StatusCreated, &r)
+	return r.Project
+}
+
 // body is what a request carries.
 type body struct {
 	contentType string

@@ -127,25 +127,9 @@ func (p *presets) importDue(c *engine.Core, file incomingLicense) error {
 	if !due {
 		return err
 	}
-	target, err := presetTarget(c.Edit.Current(), file.File)
-	if err == nil {
-		_, err = p.importLicense(c, settingsName, file, destination{ImportTarget: target})
-	}
+	password := passwordChoice{license: file.File, oldKeys: p.rebuilding}
+	_, err = p.importLicense(c, settingsName, file, destination{password: password})
 	return err
-}
-
-// presetTarget is the project that a license with a new id renews. Any other new license gets a project of its own.
-func presetTarget(cat *catalog.Catalog, f *license.File) (target catalog.ImportTarget, err error) {
-	_, known := cat.License(f.LicenseID)
-	switch ids := cat.ProjectsAwaiting(f); {
-	case known || len(ids) == 0:
-	case len(ids) == 1:
-		target.Project = ids[0]
-	default:
-		err = fmt.Errorf("license %s may renew any of the projects %s, so it was not imported; "+
-			"import or activate it manually, and choose the project", f.LicenseID, someOf(ids, len(ids)))
-	}
-	return target, err
 }
 
 // linkRetry spares the vendor a link that fails: the pause doubles, up to an hour.

@@ -28,6 +28,8 @@ type ImportPreview struct {
 	Removed     []string `json:"removed"`
 	Projects    []string `json:"projects"`    // the ids of the projects that the file's items may be added to
 	ProjectName string   `json:"projectName"` // the name that a new project gets, unless the import gives one
+	// The ids of the projects whose license this new one renews. The import joins it, and has to choose among several.
+	Renews []string `json:"renews,omitempty"`
 	// What devices lose by the import, in sentences: an item that ends early, or a quota below its use.
 	Losses []string `json:"losses,omitempty"`
 	// NewKey is the key of the file, if the import has to trust it first.
@@ -89,6 +91,8 @@ func (a *shared) previewView(
 	if p.Before != nil {
 		before := licenseFileView(p.Before)
 		view.Before = &before
+	} else {
+		view.Renews = cat.ProjectsAwaiting(file.File)
 	}
 	for _, item := range items {
 		item, err := a.previewItem(ctx, cat, item)

@@ -84,12 +84,11 @@ var itemsQuery = rest.Query{
 
 var importQuery = rest.Query{
 	rest.Param("project", "The id of the project that gets the new items, or the word new; "+
-		"default: the server chooses."),
+		"default: the project that the license renews, or else a new one."),
 	rest.Param("name", "The name of the new project; required with project=new."),
 	rest.Param("trust", "The fingerprint of the vendor's key; required if the server does not trust it yet."),
 	keyParam,
-	rest.Param("withPassword", "Whether a new project gets a session password, true or false; "+
-		"default: the setting project-passwords."),
+	rest.Param("noPassword", "With true, a new project gets no session password; default: a random one."),
 }
 
 var reportQuery = rest.Query{

@@ -53,6 +53,7 @@ type Project struct {
 	Password     string   `json:"password,omitempty"` // the session password, for tokens of write scope only
 	// The license keys of other projects give access to this one, since it needs no password [PRJ-8].
 	OpenToOthers bool `json:"openToOthers,omitempty"`
+	NoPassword   bool `json:"noPassword,omitempty"` // the operator has chosen to have no session password
 	// Until when the replaced password is still accepted [PRJ-3].
 	OldPasswordUntil time.Time  `json:"oldPasswordUntil,omitzero"`
 	Validation       Validation `json:"validation"` // which applications may use the project
@@ -92,14 +93,14 @@ type NewProject struct {
 	Suffix         string `json:"suffix,omitempty"` // the second part of the id; default: the next free number
 	// Allow an organization without a license here, so that the project has its password before the import.
 	Unlicensed bool `json:"unlicensed,omitempty"`
-	// Whether the project gets a session password; default: the setting project-passwords.
-	WithPassword *bool `json:"withPassword,omitempty"`
+	// Give it no session password, so that any license key of this server opens it; default: a random password.
+	NoPassword bool `json:"noPassword,omitempty"`
 }
 
 // ProjectChange is what PATCH changes; a missing field stays as it is.
 type ProjectChange struct {
 	Name     *string `json:"name,omitempty"`     // what people call the project
-	Password *string `json:"password,omitempty"` // the session password; "" for none
+	Password *string `json:"password,omitempty"` // the session password; "" declares the project open
 	// How many seconds the old password stays valid; 0 ends all old passwords [PRJ-3].
 	PasswordGraceSeconds *int64 `json:"passwordGraceSeconds,omitempty"`
 	// Which applications may use the project; it replaces all three lists.
@@ -163,7 +164,8 @@ func (a *projectAPI) projectView(p *catalog.Project) Project {
 // shown is a project as an answer has it, with what follows from the other projects.
 func (a *projectAPI) shown(cat *catalog.Catalog, p *catalog.Project) Project {
 	view := a.projectView(p)
-	view.OpenToOthers = p.IsOpen(a.now()) && !p.Disabled && hasOthers(cat, p)
+	view.OpenToOthers = openToOthers(cat, p, a.now())
+	view.NoPassword = p.DeclaredOpen()
 	return view
 }
 
@@ -237,7 +239,7 @@ func (a *projectAPI) createProject(r *http.Request, in NewProject) (Project, err
 		if p, err = c.Edit.CreateProject(organization, in.Suffix, in.Name); err != nil {
 			return err
 		}
-		if p, err = a.protect(c, p, in.WithPassword); err != nil {
+		if p, err = a.protect(c, p.ID, passwordChoice{none: in.NoPassword}); err != nil {
 			return err
 		}
 		cat = c.Edit.Current()
@@ -247,7 +249,6 @@ func (a *projectAPI) createProject(r *http.Request, in NewProject) (Project, err
 		return Project{}, err
 	}
 	view := []Project{a.shown(cat, p)}
-	view[0].Warnings = openWarnings(cat, p)
 	a.secrets.addPasswords(r, view, []*catalog.Project{p})
 	return view[0], nil
 }
@@ -343,7 +344,6 @@ func (a *projectAPI) editProject(r *http.Request, in ProjectChange) (Project, er
 	view := []Project{a.shown(cat, after)}
 	if before.Password != after.Password {
 		view[0].Warnings = append(view[0].Warnings, keysChanged("the license key of "+after.ID))
-		view[0].Warnings = append(view[0].Warnings, openWarnings(cat, after)...)
 	}
 	if names := after.Validation.Processes; len(names) > 0 && !slices.Equal(names, before.Validation.Processes) {
 		view[0].Warnings = append(view[0].Warnings, ProcessNamesNote)

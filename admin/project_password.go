@@ -1,26 +1,62 @@
 package admin
 
 import (
-	"cmp"
+	"crypto/rand"
+	"encoding/base64"
+	"time"
 
 	"muster/engine"
 	"muster/engine/catalog"
+	"muster/internal/problems"
+	"muster/internal/web"
+	"muster/license"
 )
 
-// All license keys of a server contain the same handshake key, and a project's id is easy to guess. So only its session
-// password keeps a project apart from the others [PRJ-8].
+// All license keys of a server contain the same handshake key. A project's id is easy to guess, and another project may
+// get it after a restore or a deletion. So only its session password keeps a project apart from the others [PRJ-8].
 
-// protect gives a new project its first password, as part of an edit. wanted is nil if the caller leaves that to the
-// setting.
-func (a *shared) protect(c *engine.Core, p *catalog.Project, wanted *bool) (*catalog.Project, error) {
-	if !*cmp.Or(wanted, &a.ProjectPasswords) {
-		return p, nil
-	}
-	return c.EditProject(p.ID, catalog.ProjectEdit{Password: new(a.FirstPassword(p.ID))})
+// passwordChoice says which password a new project gets. The zero value is a random one.
+type passwordChoice struct {
+	none bool // the operator declines a password
+	// license is set if the settings create the project. Its password is then derived from that license, so the project
+	// has the same key whenever it is created again.
+	license *license.File
+	// oldKeys says that release 1.3 may have created the same project before, and that its keys must still work.
+	oldKeys bool
 }
 
-// hasOthers reports whether the server has a second project, whose users have a license key too.
-func hasOthers(cat *catalog.Catalog, p *catalog.Project) bool {
+// protect gives a new project its first password, as part of an edit.
+func (a *shared) protect(c *engine.Core, id string, choice passwordChoice) (*catalog.Project, error) {
+	edit := catalog.ProjectEdit{Password: new(a.firstPassword(choice))}
+	if !choice.oldKeys {
+		return c.EditProject(id, edit)
+	}
+	// A key of 1.3 has no password, or one that is derived from the project's id. Nothing tells which.
+	edit.PasswordGrace = int64(web.DurationMax / time.Second)
+	if _, err := c.EditProject(id, edit); err != nil {
+		return nil, err
+	}
+	edit.Password = new(a.DerivePassword("muster project password v1\x00" + id))
+	return c.EditProject(id, edit)
+}
+
+func (a *shared) firstPassword(choice passwordChoice) string {
+	if choice.none {
+		return ""
+	}
+	if f := choice.license; f != nil {
+		return a.DerivePassword("muster license password v1\x00" + f.Vendor + "\x00" + f.LicenseID)
+	}
+	var random [12]byte
+	rand.Read(random[:])
+	return base64.RawURLEncoding.EncodeToString(random[:])
+}
+
+// openToOthers reports whether the license key of another project gives access to a project.
+func openToOthers(cat *catalog.Catalog, p *catalog.Project, now int64) bool {
+	if p.Disabled || !p.IsOpen(now) {
+		return false
+	}
 	for other := range catalog.All(cat.Projects) {
 		if other.Ordinal != p.Ordinal {
 			return true
@@ -29,23 +65,26 @@ func hasOthers(cat *catalog.Catalog, p *catalog.Project) bool {
 	return false
 }
 
-// openWarnings name the projects that other projects' keys open, for a caller who has created a project or changed
-// its password. One in a grace period is left out: its operator has taken the advice.
-func openWarnings(cat *catalog.Catalog, changed *catalog.Project) []string {
+// ofProjects names the projects that are open to others, unless the operator has declared them open.
+func (l *problemList) ofProjects() []problems.Lasting {
+	cat, now := l.Catalog(), l.now()
+	if cat == nil {
+		return nil
+	}
 	var open []string
 	for p := range catalog.All(cat.Projects) {
-		if p.Password == "" && !p.Disabled {
+		if !p.DeclaredOpen() && openToOthers(cat, p, now) {
 			open = append(open, p.ID)
 		}
 	}
-	if len(open) == 0 || !hasOthers(cat, changed) {
+	if len(open) == 0 {
 		return nil
 	}
-	which, id := "project "+open[0]+" has", open[0]
-	if len(open) > 1 {
-		which, id = "projects "+someOf(open, len(open))+" have", "PROJECT"
-	}
-	return []string{which + " no session password, so the license key of any other project gives access; " +
-		"set a password, and hand out the new key within the grace period " +
-		"(muster project edit " + id + " --password - --password-grace 30d)"}
+	edit := "muster project edit " + open[0]
+	return []problems.Lasting{{
+		Kind: problems.OpenProject, Page: "projects/" + open[0] + "?tab=key",
+		Text: "the license key of any project also opens " + someOf(open, len(open)),
+		Advice: `set a password with "` + edit + ` --password - --password-grace 30d", and hand out the new key; ` +
+			`the problem ends with the grace period. To keep the project open, run "` + edit + ` --no-password"`,
+	}}
 }

@@ -108,7 +108,7 @@ func TestCreateProject(t *testing.T) { // [PRJ-1]
 	if problem.Field != "organizationId" || !strings.Contains(problem.Detail, "2001 and 3001") {
 		t.Errorf("problem %+v", problem)
 	}
-	b.call(localToken, "POST", projects, jsonBody(`{"name": "Docks", "organizationId": "3001"}`), created, nil)
+	b.call(localToken, "POST", projects, jsonBody(`{"name": "Yard", "organizationId": "3001"}`), created, nil)
 	var list ProjectList
 	b.call(localToken, "GET", projects, noBody, ok, &list)
 	if len(list.Projects) != 4 {
@@ -295,9 +295,7 @@ func TestProjectByName(t *testing.T) {
 	if imported.Project != lab.ID || found.ID != lab.ID {
 		t.Errorf("imported into %s and edited %s, want %s", imported.Project, found.ID, lab.ID)
 	}
-	b.call(localToken, "POST", "/api/v1/projects", jsonBody(`{"name": "the lab"}`), 201, nil)
-	p := b.refused(localToken, "DELETE", "/api/v1/projects/The%20Lab", noBody, 404, "not-found")
-	if !strings.Contains(p.Detail, "several projects") {
-		t.Errorf("of two projects with one name: %s", p.Detail)
+	if p := b.refused(localToken, "POST", projects, jsonBody(`{"name": "the lab"}`), 409, "conflict"); p.Field != "name" {
+		t.Errorf("a name that is taken: field %q", p.Field)
 	}
 }

@@ -87,6 +87,7 @@ muster_problems{kind="disk-low"} 0
 muster_problems{kind="hardware-changed"} 0
 muster_problems{kind="items-suspended"} 0
 muster_problems{kind="memory"} 0
+muster_problems{kind="open-project"} 0
 muster_problems{kind="orders"} 0
 muster_problems{kind="restored"} 0
 muster_problems{kind="setting"} 0

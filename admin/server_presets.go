@@ -42,6 +42,10 @@ type presets struct {
 	applying sync.Mutex
 	settled  map[[32]byte]bool     // hashes of the texts that need no more work
 	links    map[string]*linkRetry // by code
+	// rebuilding is true while the settings set up a server that has keys of 1.3 and no project, such as a container
+	// that keeps only its identity. Its applications may have license keys of the projects that are created now.
+	rebuilding bool
+	began      bool // a round has run
 
 	mu       sync.Mutex
 	problems map[string]string // by source
@@ -77,6 +81,9 @@ func (p *presets) apply(ctx context.Context, online bool) bool {
 	}
 	p.applying.Lock()
 	defer p.applying.Unlock()
+	if !p.began {
+		p.began, p.rebuilding = true, p.OldIdentity && len(p.Catalog().Projects) <= 1 // ordinals begin at 1
+	}
 	found := map[string]string{}
 	note := func(source string, err error) {
 		if err != nil && !errors.Is(err, ErrUnavailable) && !errors.Is(err, ErrHandedOver) {
@@ -90,6 +97,7 @@ func (p *presets) apply(ctx context.Context, online bool) bool {
 	}
 	if ctx.Err() == nil {
 		p.publish(found)
+		p.rebuilding = p.rebuilding && (!online || len(found) > 0)
 	}
 	return true
 }

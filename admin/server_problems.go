@@ -35,7 +35,9 @@ const problemsPoll = 15 * time.Second
 
 // list waits neither for the decider nor for other nodes: they may be the problem.
 func (l *problemList) list() []problems.Lasting {
-	lists := [][]problems.Lasting{l.Problems.List(), l.ofMachine(), l.ofPresets(), l.backups.keeper.Failures()}
+	lists := [][]problems.Lasting{
+		l.Problems.List(), l.ofMachine(), l.ofPresets(), l.backups.keeper.Failures(), l.ofProjects(),
+	}
 	for _, known := range []*[]problems.Lasting{l.stored.Load(), l.cluster.Load()} {
 		if known != nil {
 			lists = append(lists, *known)

@@ -40,8 +40,8 @@ type NewActivation struct {
 	NewProject string `json:"newProject,omitempty"` // the name of a new project for the items, instead of project
 	// What happens to newer revisions; default: the earlier choice, or tell.
 	Updates Updates `json:"updates,omitempty"`
-	// Whether a new project gets a session password; default: the setting project-passwords.
-	WithPassword *bool `json:"withPassword,omitempty"`
+	// Give a new project no session password; default: a random one.
+	NoPassword bool `json:"noPassword,omitempty"`
 }
 
 func (in NewActivation) target() catalog.ImportTarget {
@@ -245,10 +245,11 @@ func (a *activations) activate(r *http.Request, in NewActivation) (ImportResult,
 	if err != nil {
 		return ImportResult{}, err
 	}
-	var result *imported
+	var result *catalog.ImportResult
+	to := destination{in.target(), passwordChoice{none: in.NoPassword}}
 	id := file.File.LicenseID
 	err = objects.EditOne(r.Context(), a.kind, id, func(c *engine.Core, o objects.Object[activation]) (err error) {
-		if result, err = a.importLicense(c, callerName(r), file, destination{in.target(), in.WithPassword}); err != nil {
+		if result, err = a.importLicense(c, callerName(r), file, to); err != nil {
 			return err
 		}
 		return a.keep(c, callerName(r), o, file.File, plan.client, in.Updates)

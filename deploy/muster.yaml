@@ -3,10 +3,6 @@
 #   systemctl restart muster
 data: /var/lib/muster
 
-# New projects get a password, so that a license key opens only its own project. "auto" leaves that
-# off on a server that was set up with a release before 1.3.
-project-passwords: auto
-
 # The device port, TCP and UDP:
 #listen: ":4808"
 

@@ -97,22 +97,7 @@ type Config struct {
 	MetricsOpen    bool // serve the port Metrics without TLS and without a token
 	MetricsItems   *int // /metrics has series for so many of the fullest items, and for no project; nil: for all
 
-	Presets          admin.Presets // licenses and addresses that come from the settings [TOOL-3]
-	ProjectPasswords Passwords
-}
-
-// Passwords says whether new projects get a session password when their creator does not choose [PRJ-8].
-type Passwords uint8
-
-// The choices. The shipped settings have PasswordsAuto, since an upgrade may replace them.
-const (
-	PasswordsOff Passwords = iota
-	PasswordsOn
-	PasswordsAuto // on, unless the server was set up with a release before 1.3
-)
-
-func (p Passwords) applyTo(id *storage.Identity) bool {
-	return p == PasswordsOn || p == PasswordsAuto && !id.Upgraded
+	Presets admin.Presets // licenses and addresses that come from the settings [TOOL-3]
 }
 
 // Default is a configuration with the defaults of every setting that has one.

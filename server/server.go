@@ -130,7 +130,6 @@ func (s *Server) openPlane() error {
 		Ports: c.AdminPorts, Listen: c.Admin, TLS: secure, Cert: c.AdminCert, Key: c.AdminKey, Hosts: c.AdminHosts, Proxies: c.AdminProxies, Metrics: c.Metrics,
 		AlertInterval: c.AlertInterval, AlertLinkLocal: c.AlertLinkLocal, Offline: c.Offline, Backups: s.backupFolder(),
 		PlainHTTP: c.AdminPlainHTTP, MetricsOpen: c.MetricsOpen, MetricsItems: c.MetricsItems, Presets: c.Presets,
-		ProjectPasswords: c.ProjectPasswords.applyTo(s.Identity),
 	})
 	if err == nil && s.Replica != nil {
 		s.Replica.Admin = s.Plane.API

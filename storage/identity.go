@@ -25,8 +25,8 @@ type Identity struct {
 	HandshakeKey [32]byte // X25519, private
 	TokenKey     [16]byte // keys the PRF of stream tokens
 	Public       license.ServerIdentity
-	// Upgraded says that the server, or its cluster, was set up with a release before 1.3.
-	Upgraded bool
+	// Old says that the server, or its cluster, was set up with release 1.3 or earlier.
+	Old bool
 	// Moved says that this start found another machine than the ones before.
 	Moved bool
 	// Changed names the facts that differ from those in the UUID. The next difference gives the server a new UUID.
@@ -40,11 +40,10 @@ type Identity struct {
 	Restores []Restored
 }
 
-// FirstPassword is the session password with which a project begins [PRJ-8]. It is derived, so a project that is created
-// again after a restore has the same license key.
-func (id *Identity) FirstPassword(project string) string {
+// DerivePassword computes a session password from a text [PRJ-8].
+func (id *Identity) DerivePassword(text string) string {
 	mac := hmac.New(sha256.New, id.TokenKey[:])
-	mac.Write([]byte("muster project password v1\x00" + project))
+	mac.Write([]byte(text))
 	return base64.RawURLEncoding.EncodeToString(mac.Sum(nil)[:12])
 }
 
@@ -61,8 +60,8 @@ type identityFile struct {
 	SigningKey   []byte          `json:"signingKey"`   // Ed25519 seed, 32 bytes
 	HandshakeKey []byte          `json:"handshakeKey"` // X25519, 32 bytes
 	TokenKey     []byte          `json:"tokenKey"`     // 16 bytes
-	// Recent is missing in the identities of releases before 1.3.
-	Recent bool `json:"recent,omitempty"`
+	// Recent is missing in the identities of release 1.3 and earlier.
+	Recent bool `json:"after13,omitempty"`
 	// Machines are the machines this directory has run on, hardware mode only.
 	// Coming back to one of them brings its UUID back; the first one that fits counts.
 	Machines []machine.Facts `json:"machines,omitempty"`
@@ -197,7 +196,7 @@ func (f *identityFile) identity(digest [32]byte, moved bool) (*Identity, error) 
 	if err := fips.CheckDeviceProtocol(); err != nil {
 		return nil, err
 	}
-	id := &Identity{SigningKey: ed25519.NewKeyFromSeed(f.SigningKey), Moved: moved, Upgraded: !f.Recent}
+	id := &Identity{SigningKey: ed25519.NewKeyFromSeed(f.SigningKey), Moved: moved, Old: !f.Recent}
 	copy(id.HandshakeKey[:], f.HandshakeKey)
 	copy(id.TokenKey[:], f.TokenKey)
 	handshake, err := ecdh.X25519().NewPrivateKey(f.HandshakeKey)

@@ -81,7 +81,12 @@ func (l *Link) Deliver(ctx context.Context, p Project, f File, newKey bool) erro
 // protect makes the project, unless it is there, and gives it a password that only the host keeps.
 func (l *Link) protect(ctx context.Context, p Project) error {
 	project := map[string]any{"name": p.License, "organizationId": p.Organization, "suffix": p.suffix(), "unlicensed": true}
-	err := l.call(ctx, request{method: http.MethodPost, path: "projects", body: project}, nil)
+	create := request{method: http.MethodPost, path: "projects", body: project}
+	err := l.call(ctx, create, nil)
+	if refusal := (*web.Problem)(nil); errors.As(err, &refusal) && refusal.Field == "name" {
+		project["name"] = p.ID() // another project of the host has the license id as its name
+		err = l.call(ctx, create, nil)
+	}
 	if refusal := (*web.Problem)(nil); errors.As(err, &refusal) && refusal.Field == "suffix" {
 		err = nil // it exists
 	}

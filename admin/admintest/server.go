@@ -6,6 +6,8 @@ import (
 	"context"
 	"crypto/ed25519"
 	"crypto/rand"
+	"crypto/sha256"
+	"fmt"
 	"io"
 	"math"
 	"net/http"
@@ -127,8 +129,10 @@ func (s *Server) NodeAddrs() []license.Address                    { return s.Nod
 func (s *Server) Leader() http.RoundTripper                       { return nil }
 func (s *Server) Sign(message []byte) []byte                      { return ed25519.Sign(s.key, message) }
 
-// FirstPassword differs by project.
-func (s *Server) FirstPassword(project string) string { return "first of " + project }
+// DerivePassword differs by text.
+func (s *Server) DerivePassword(text string) string {
+	return fmt.Sprintf("%.12x", sha256.Sum256([]byte(text)))
+}
 
 // PurgedThrough covers all entries: this server has no files.
 func (s *Server) PurgedThrough() uint64 { return math.MaxUint64 }

@@ -36,10 +36,11 @@ func showActivation(x *pageRequest) (err error) {
 	if err := x.api.Change(http.MethodPost, "activation-preview", data.Link, &data.ActivationPreview); err != nil {
 		return err
 	}
-	if data.Target, err = x.projectChoice(data.Projects, data.Vendor); err != nil {
+	if data.Target, err = x.projectChoice(data.Projects, ""); err != nil {
 		return err
 	}
 	x.Previews(data.Items, data.Servers, data.Outcome, data.MovesFrom, data.MovesLeft)
+	data.Target.Automatic = true
 	return x.Show("activate", "Look before you activate", &data)
 }
 
@@ -51,17 +52,13 @@ func activate(x *pageRequest) error {
 		form := x.R.PostForm
 		in := admin.NewActivation{
 			ActivationLink: x.activationLink(), Trust: form.Get("fingerprint"), Reason: form.Get("reason"),
-			Updates: admin.Updates(form.Get("updates")),
+			Updates: admin.Updates(form.Get("updates")), NoPassword: form.Get("open") == "yes",
 		}
 		if in.Project, in.NewProject, err = x.chosenProject(); err != nil {
 			return err
 		}
 		var result admin.ImportResult
-		err = x.creating(func(withPassword *bool) error {
-			in.WithPassword = withPassword
-			return x.api.Change(http.MethodPost, "activations", in, &result)
-		})
-		if err != nil {
+		if err := x.api.Change(http.MethodPost, "activations", in, &result); err != nil {
 			return err
 		}
 		return x.imported(&result)

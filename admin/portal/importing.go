@@ -5,7 +5,6 @@ import (
 	"encoding/base64"
 	"net/http"
 	"slices"
-	"strconv"
 
 	"muster/admin"
 	"muster/internal/itemwords"
@@ -137,6 +136,10 @@ type projectChoice struct {
 	Projects []admin.Project
 	Name     string // proposed for a new project
 	Home     string // name of the project that serves the file's other items
+	// Renews are the names of the projects that await the license. Of several, the person has to choose one.
+	Renews []string
+	// Automatic leaves the choice to the import, because the license file is not known yet.
+	Automatic bool
 }
 
 func (x *pageRequest) projectChoice(ids []string, name string) (projectChoice, error) {
@@ -172,6 +175,9 @@ func (x *pageRequest) showPreview(files admin.ImportFiles) (err error) {
 	}
 	if data.Target, err = x.projectChoice(data.Preview.Projects, data.Preview.ProjectName); err != nil {
 		return err
+	}
+	for _, id := range data.Preview.Renews {
+		data.Target.Renews = append(data.Target.Renews, x.nameOf(id))
 	}
 	for i := range data.Preview.Items {
 		data.add(&data.Preview.Items[i], x.nameOf)
@@ -227,18 +233,14 @@ func importFile(x *pageRequest) error {
 		if name != "" {
 			project = "new"
 		}
+		query := []string{"project", project, "name", name, "trust", form.Get("fingerprint"), "key", files.Key}
+		if form.Get("open") == "yes" {
+			query = append(query, "noPassword", "true")
+		}
+		path := "license-files" + pages.Query(query...)
+		m := pages.Message{Method: http.MethodPost, Path: path, ContentType: "text/plain", Body: files.License}
 		var result admin.ImportResult
-		err = x.creating(func(withPassword *bool) error {
-			query := []string{"project", project, "name", name, "trust", form.Get("fingerprint"), "key", files.Key}
-			if withPassword != nil {
-				query = append(query, "withPassword", strconv.FormatBool(*withPassword))
-			}
-			path := "license-files" + pages.Query(query...)
-			m := pages.Message{Method: http.MethodPost, Path: path, ContentType: "text/plain", Body: files.License}
-			_, err := x.api.Send(m, &result)
-			return err
-		})
-		if err != nil {
+		if _, err := x.api.Send(m, &result); err != nil {
 			return err
 		}
 		return x.imported(&result)
@@ -272,7 +274,7 @@ func (x *pageRequest) imported(result *admin.ImportResult) error {
 	if useless {
 		next = ""
 	}
-	return x.Done(to, "License "+file+" is imported."+next, append(doubts, forPortal(result.Warnings)...)...)
+	return x.Done(to, "License "+file+" is imported."+next, doubts...)
 }
 
 // lastDayOf says when the first of the items in force ends; "" if none is in force.

@@ -133,28 +133,16 @@ func projectRowOf(p admin.Project, items map[string]*itemRow) projectRow {
 func createProject(x *pageRequest) error {
 	return x.submit("create", showProjects, func() error {
 		form := x.R.PostForm
-		in := admin.NewProject{Name: form.Get("name"), OrganizationID: form.Get("organization"), Suffix: form.Get("suffix")}
+		in := admin.NewProject{
+			Name: form.Get("name"), OrganizationID: form.Get("organization"), Suffix: form.Get("suffix"),
+			NoPassword: form.Get("open") == "yes",
+		}
 		var made admin.Project
-		err := x.creating(func(withPassword *bool) error {
-			in.WithPassword = withPassword
-			return x.api.Change(http.MethodPost, "projects", in, &made)
-		})
-		if err != nil {
+		if err := x.api.Change(http.MethodPost, "projects", in, &made); err != nil {
 			return err
 		}
-		notice := "The project " + made.Name + " is created. Add its items now."
-		return x.Done(pages.At("projects", made.ID)+"?tab="+tabItems, notice, forPortal(made.Warnings)...)
+		return x.Done(pages.At("projects", made.ID)+"?tab="+tabItems, "The project "+made.Name+" is created. Add its items now.")
 	})
-}
-
-// creating sends a request that may create a project, which gets a password unless the form declines [PRJ-8].
-// A leader of a release before 1.3 refuses the choice. It creates an open project, which shows a warning.
-func (x *pageRequest) creating(send func(withPassword *bool) error) error {
-	err := send(new(x.R.PostForm.Get("open") != "yes"))
-	if p := pages.ProblemIn(err); p != nil && p.Field == "withPassword" {
-		return send(nil)
-	}
-	return err
 }
 
 // betweenLines parts the lines of a field; some people write commas.

@@ -11,7 +11,6 @@ x-server: &server
     MUSTER_LICENSE_FILE: /etc/muster/licenses # license files, and files with activation links
     MUSTER_TRUST: ${MUSTER_TRUST:-}
     MUSTER_DEVICE_ADDRESS: ${MUSTER_DEVICE_ADDRESS:-}
-    MUSTER_PROJECT_PASSWORDS: ${MUSTER_PROJECT_PASSWORDS:-auto}
     # The host names of portal, API and metrics: for other containers, and those of this machine.
     MUSTER_ADMIN_HOST: muster-1,muster-2,muster-3,${MUSTER_ADMIN_HOST:-}
 

@@ -13,7 +13,6 @@ services:
     environment:
       MUSTER_DEVICE_ADDRESS: ${MUSTER_DEVICE_ADDRESS:-${HOST_NAME:?write this machine's name into .env, as HOST_NAME=NAME}:4808}
       MUSTER_ADMIN_HOST: ${HOST_NAME},${MUSTER_ADMIN_HOST:-}
-      MUSTER_PROJECT_PASSWORDS: ${MUSTER_PROJECT_PASSWORDS:-auto}
       MUSTER_METRICS_LISTEN: muster.dashboards:9464 # only in that network
       MUSTER_METRICS_OPEN: "true"
     ports: ["4808:4808/tcp", "4808:4808/udp", "48080:48080"]

@@ -26,15 +26,6 @@ spec:
   ports:
     - {name: admin, port: 48080}
 ---
-# Settings that the ConfigMap muster-settings can override.
-apiVersion: v1
-kind: ConfigMap
-metadata:
-  name: muster-defaults
-  labels: {app.kubernetes.io/name: muster}
-data:
-  MUSTER_PROJECT_PASSWORDS: auto
----
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -107,7 +98,6 @@ spec:
           image: *image
           env: *env
           envFrom: # further settings, such as MUSTER_TRUST and MUSTER_DEVICE_ADDRESS
-            - configMapRef: {name: muster-defaults}
             - configMapRef: {name: muster-settings, optional: true}
           securityContext: *rights
           ports:

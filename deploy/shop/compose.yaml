@@ -34,7 +34,6 @@ services:
       MUSTER_DEVICE_ADDRESS: https://${PUBLIC_NAME}/devices
       MUSTER_ADMIN: 127.0.0.1:48080
       MUSTER_ADMIN_TLS: "false"
-      MUSTER_PROJECT_PASSWORDS: auto
       MUSTER_VENDOR_KEY: "" # the activation server brings it
     volumes: ["/srv/muster:/data:z"]
     healthcheck: {test: [CMD, /muster, token, list], interval: 10s}

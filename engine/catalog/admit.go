@@ -59,6 +59,10 @@ func (c *Catalog) resolve(project, organization string) (*Project, protocol.Code
 // period that still lasts.
 func (p *Project) IsOpen(now int64) bool { return p.generation("", now) != 0 }
 
+// DeclaredOpen reports whether the operator has chosen to have no password. That choice counts as a change of the
+// password, so a project that merely never had one is still in its first generation [PRJ-8].
+func (p *Project) DeclaredOpen() bool { return p.Password == "" && p.Generation > 1 }
+
 // generation is the generation of the password given, 0 if it is none that is
 // valid [PRJ-3]. Every comparison takes constant time.
 func (p *Project) generation(password string, now int64) (found uint32) {

@@ -22,7 +22,7 @@ func TestCreateProject(t *testing.T) { // [PRJ-1]
 		{"a number that is taken is skipped", "acme", "", "acme-100004", false},
 		{"each organization has a default", "other", "lab", "other-lab", true},
 	} {
-		p, err := s.CreateProject(c.organization, c.suffix, "Lab")
+		p, err := s.CreateProject(c.organization, c.suffix, c.rule)
 		s.must(err)
 		if p.ID != c.id || p.Default != c.isDefault {
 			t.Errorf("%s: got %s, default %t; want %s, %t", c.rule, p.ID, p.Default, c.id, c.isDefault)

@@ -77,7 +77,11 @@ func TestFindProject(t *testing.T) { // [PRJ-1]
 	s := newServer(t)
 	s.addProject("lab")
 	s.addProject("shop")
-	s.edit(s.addProject("store"), ProjectEdit{Name: new("Shop")})
+	store := s.project(s.addProject("store"))
+	twin := store.object() // release 1.3 allowed one name twice
+	twin.Name = "Shop"
+	s.write(encode(ObjectProject, store.Ordinal, twin))
+	s.edit(store.ID, ProjectEdit{Name: new("Shop"), Disabled: new(true)}) // it can still be edited
 	s.edit(s.addProject("fake"), ProjectEdit{Name: new("acme-shop")})
 	for text, want := range map[string]string{"LAB": "acme-lab", "acme-shop": "acme-shop"} {
 		if got := s.project(text).ID; got != want {

@@ -25,6 +25,20 @@ func (c *Catalog) ProjectsAwaiting(f *license.File) (ids []string) {
 	return ids
 }
 
+// renewedProject is the project that a license with a new id joins, or nil if none awaits it [IMP-2].
+func (c *Catalog) renewedProject(f *license.File) (*Project, error) {
+	ids := c.ProjectsAwaiting(f)
+	switch len(ids) {
+	case 0:
+		return nil, nil
+	case 1:
+		return c.FindProject(ids[0])
+	}
+	return nil, Refuse(ErrConflict, "project", "license %s may renew any of %d projects, such as %s and %s, so it was "+
+		"not imported; import or activate it with --project %[3]s or another project (API: project), then add its items "+
+		"to the other projects that need them", f.LicenseID, len(ids), ids[0], ids[1])
+}
+
 // awaits says whether the project has an item's product, and all of that ends by about the item's start.
 func (p *Project) awaits(vendor string, next *license.Item) bool {
 	end := int64(0)

@@ -30,15 +30,16 @@ const (
 	Vendor          Kind = "vendor"  // the contact for new revisions fails
 	Copy            Kind = "copy"    // another copy of the data serves devices
 	Cluster         Kind = "cluster"
-	Memory          Kind = "memory"   // the limit of a container or service is near
-	Orders          Kind = "orders"   // of an activation server: paid ones are not delivered
-	Restored        Kind = "restored" // the data is a restored copy, which contacts nobody
+	Memory          Kind = "memory"       // the limit of a container or service is near
+	Orders          Kind = "orders"       // of an activation server: paid ones are not delivered
+	Restored        Kind = "restored"     // the data is a restored copy, which contacts nobody
+	OpenProject     Kind = "open-project" // the license keys of other projects open a project
 )
 
 // Kinds lists all kinds.
 var Kinds = []Kind{
 	ItemsSuspended, HardwareChanged, DiskLow, Checkpoint, DataDirectory, Backup, Clock, Certificate, Setting, Alerts,
-	Vendor, Copy, Cluster, Memory, Orders, Restored,
+	Vendor, Copy, Cluster, Memory, Orders, Restored, OpenProject,
 }
 
 // Lasting is one problem. Text and Advice are written like errors: in lower case, without a full stop.

@@ -57,8 +57,8 @@ func (s licenseServer) CheckpointFails() bool {
 	return stats.FailedPasses.Load() > 0 || stats.Held.Load() && !s.DiskLow()
 }
 
-func (s licenseServer) FirstPassword(project string) string {
-	return s.server.Identity.FirstPassword(project)
+func (s licenseServer) DerivePassword(text string) string {
+	return s.server.Identity.DerivePassword(text)
 }
 
 func (s licenseServer) PurgedThrough() uint64 { return s.server.Store.PurgedThrough() }

@@ -54,8 +54,6 @@ type Config struct {
 	Offline        bool // no vendor is contacted
 	Backups        *backups.Folder
 	Presets        admin.Presets
-	// ProjectPasswords gives new projects a session password.
-	ProjectPasswords bool
 }
 
 // Server is the admin plane of a license server: its API, portal and metrics.
@@ -205,8 +203,8 @@ func (a *Server) apiConfig(token string) admin.Config {
 		HandshakeKey: public.HandshakeKey, ID: public.UUID(), Mode: public.Mode, Problems: &a.server.Problems,
 		Hosts: a.config.Hosts, ProxiedFrom: a.config.Proxies, LocalToken: token, URL: a.URL, Backups: a.config.Backups,
 		AlertInterval: a.config.AlertInterval, AlertReach: outbound.Reach{LinkLocal: a.config.AlertLinkLocal, Flag: "--alert-link-local"},
-		Presets: a.config.Presets, ProjectPasswords: a.config.ProjectPasswords,
 		Offline: a.config.Offline, Metrics: a.newRegistry(), Log: a.server.Log,
+		Presets: a.config.Presets, OldIdentity: a.server.Identity.Old,
 	}
 }
 

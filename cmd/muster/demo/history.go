@@ -90,7 +90,6 @@ func (h *history) open(data string, ring *license.KeyRing) (err error) {
 	config.Data, config.Trusted, config.Binding = data, ring, license.BindKey
 	config.Listen, config.Admin = "127.0.0.1:0", "127.0.0.1:0"
 	config.UDPLoops, config.DiskFloor, config.BulkLoad = 0, 0, true
-	config.ProjectPasswords = server.PasswordsOn
 	config.Now = h.now.Load
 	config.Boot = func() time.Duration { return time.Duration(h.now.Load()) } // it leaps too, so the clock is believed
 	h.server, err = server.Open(config)

@@ -80,7 +80,7 @@ func (s *session) readActivation(link string, f *activateFlags) (in admin.NewAct
 	in = admin.NewActivation{
 		ActivationLink: admin.ActivationLink{Link: link, Address: f.address},
 		Trust:          f.trust, Reason: f.reason, Project: f.project, NewProject: f.newProject,
-		Updates: admin.Updates(f.updates),
+		Updates: admin.Updates(f.updates), NoPassword: f.noPassword,
 	}
 	in.Certificate, err = f.certificate.Read(s.in)
 	return in, err

@@ -78,6 +78,7 @@ func showProject(t *table, p *admin.Project) {
 // projectFlags are the flags by which a project is changed.
 type projectFlags struct {
 	name, password, grace    string
+	noPassword               bool
 	disable, enable, archive bool
 	isDefault, defaultWay    bool
 	deviceLabels, borrowing  bool
@@ -92,6 +93,7 @@ func (f *projectFlags) bind(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.StringVar(&f.name, "name", "", "name of the project")
 	flags.StringVar(&f.password, "password", "", "file with the session password, or - for the standard input")
+	flags.BoolVar(&f.noPassword, "no-password", false, "have no session password, so that any license key of this server opens the project")
 	flags.StringVar(&f.grace, "password-grace", "",
 		"how long the old password stays valid, such as 7d or 12h; 0s alone ends all old passwords now")
 	flags.BoolVar(&f.disable, "disable", false, "refuse devices of this project (error 162)")
@@ -118,7 +120,10 @@ func (f *projectFlags) change(s *session, id string) (in admin.ProjectChange, er
 	if changed("name") {
 		in.Name = &f.name
 	}
-	if changed("password") {
+	if f.noPassword && changed("password") {
+		return in, remote.Usage("give --password or --no-password, not both")
+	}
+	if f.noPassword || changed("password") {
 		if in.Password, err = s.readPassword(f.password); err != nil {
 			return in, err
 		}
@@ -202,17 +207,20 @@ func (a *connection) createProjectCommand() *cobra.Command {
 		if f.name == "" {
 			return remote.Usage("a project needs a name: give --name")
 		}
+		if f.password == "" && s.cmd.Flags().Changed("password") {
+			return remote.Usage("--password is empty: leave it out for a random password, or give --no-password")
+		}
 		rest, err := f.change(s, "")
 		if err != nil {
 			return err
 		}
 		in.Name, rest.Name = f.name, nil
+		if f.noPassword {
+			in.NoPassword, rest.Password = true, nil
+		}
 		var p admin.Project
 		if err := s.call(http.MethodPost, remote.Path("projects"), &in, &p); err != nil {
 			return err
-		}
-		if rest.Password == nil || *rest.Password == "" && !p.PasswordSet { // else the change of the password warns
-			s.notices(p.Warnings)
 		}
 		if rest == (admin.ProjectChange{}) {
 			return s.show(func(t *table) { showProject(t, &p) })

@@ -11,11 +11,13 @@ import (
 	"strings"
 	"time"
 
+	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"muster/cmd/muster/operator"
 	"muster/engine"
 	"muster/internal/input"
+	"muster/internal/remote"
 	"muster/license"
 	"muster/server"
 	"muster/storage"
@@ -35,7 +37,6 @@ type serveConfig struct {
 	HTTPProxiedFrom  []string
 	AdminProxiedFrom []string
 	MetricsItems     string
-	Passwords        string
 	Profile          string
 	LogLevel         string
 	LogFormat        string
@@ -69,10 +70,6 @@ func (c *serveConfig) flags(f *pflag.FlagSet) {
 	f.StringSliceVar(&c.Presets.Addresses, "device-address", nil,
 		`address for license keys, such as tcp://licenses.example.com:4808 (default: see "muster address")`)
 	input.Names(f, "vendor-key", "license-file")
-	f.StringVar(&c.Passwords, "project-passwords", "false", "give new projects a session password, so that a license "+
-		"key opens only its own project: true, false, or auto, which is true on servers set up with 1.3 or later; "+
-		"the flag takes its value after a =")
-	f.Lookup("project-passwords").NoOptDefVal = "true"
 	f.StringVar(&c.Binding, "binding", "hardware", "how a new server is bound: hardware, or key for containers and clusters")
 	f.StringVar(&c.Rebind, "rebind", "", `UUID to take after a part of the machine has changed; "muster status" names it`)
 	f.IntVar(&c.Loops, "loops", c.Loops, "event loops for devices, 1 to 64 (default: one less than the processors)")
@@ -144,6 +141,21 @@ func envName(flag string) string {
 	return "MUSTER_" + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
 }
 
+// retiredSettings have no effect any more. A settings file that has one still starts the server. The text says what
+// applies now, for a caller who gives one as a flag.
+var retiredSettings = map[string]string{
+	"project-passwords": "every new project gets a session password, unless it is created with --no-password",
+}
+
+// explainRetired refuses a retired setting on the command line, and leaves other errors to the parent command.
+func explainRetired(cmd *cobra.Command, err error) error {
+	if unknown, ok := errors.AsType[*pflag.NotExistError](err); ok && retiredSettings[unknown.GetSpecifiedName()] != "" {
+		name := unknown.GetSpecifiedName()
+		return remote.Usage("--%s no longer exists, so leave it out: %s", name, retiredSettings[name])
+	}
+	return cmd.Parent().FlagErrorFunc()(cmd, err)
+}
+
 func (c *serveConfig) readFile(f *pflag.FlagSet) error {
 	if c.ConfigFile == "" {
 		return nil
@@ -158,6 +170,9 @@ func (c *serveConfig) readFile(f *pflag.FlagSet) error {
 	}
 	var faults []error
 	for _, s := range settings {
+		if retiredSettings[s.Name] != "" {
+			continue
+		}
 		flag := f.Lookup(s.Name)
 		if flag == nil || s.Name == "config" {
 			faults = append(faults, fmt.Errorf("config file %s: unknown setting %q%s", c.ConfigFile, s.Name,
@@ -277,8 +292,6 @@ func (c *serveConfig) resolve(f *pflag.FlagSet) error {
 	} else if c.MetricsItems != "all" {
 		faults = append(faults, fmt.Errorf("--metrics-items %q: expected all, or a number from 0 on", c.MetricsItems))
 	}
-	c.ProjectPasswords, err = parsePasswords(c.Passwords)
-	faults = append(faults, err)
 	c.Offline = !c.ContactVendors
 	c.AdminHosts = input.Hosts(c.AdminHosts)
 	if !f.Changed("disk-floor") {
@@ -289,18 +302,6 @@ func (c *serveConfig) resolve(f *pflag.FlagSet) error {
 	}
 	c.Trusted, err = operator.VendorKeys(c.VendorKeys)
 	return errors.Join(append(faults, err)...)
-}
-
-func parsePasswords(text string) (server.Passwords, error) {
-	switch on, err := strconv.ParseBool(text); {
-	case text == "auto":
-		return server.PasswordsAuto, nil
-	case err != nil:
-		return 0, fmt.Errorf("--project-passwords %q: expected true, false or auto", text)
-	case on:
-		return server.PasswordsOn, nil
-	}
-	return server.PasswordsOff, nil
 }
 
 func (c *serveConfig) level() (l slog.Level, err error) {

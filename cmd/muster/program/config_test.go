@@ -25,6 +25,19 @@ func configured(t *testing.T, args ...string) (c serveConfig, err error) {
 	return c, c.complete(flags)
 }
 
+func TestRetiredSettingsAreAccepted(t *testing.T) {
+	for name := range retiredSettings {
+		path := filepath.Join(t.TempDir(), "muster.yaml")
+		if err := os.WriteFile(path, []byte(name+": true\n"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		t.Setenv(envName(name), "true")
+		if _, err := configured(t, "--config", path); err != nil {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
 // A setting means the same wherever it comes from, with what Windows and web pages put around it.
 func TestForms(t *testing.T) {
 	t.Chdir(t.TempDir())

@@ -46,6 +46,7 @@ func serveCommand() *cobra.Command {
 		},
 	}
 	config.flags(cmd.Flags())
+	cmd.SetFlagErrorFunc(explainRetired)
 	return cmd
 }
 

@@ -51,9 +51,6 @@ const settingsText = `# Settings of the muster server. Every flag of "muster ser
 # the dashes. After a change, run "muster service stop" and "muster service start".
 data: '%s'
 
-# New projects get a password, so that a license key opens only its own project.
-project-passwords: auto
-
 # The portal is for this machine alone, unless you say otherwise:
 #admin: ":48080"
 #admin-tls: true

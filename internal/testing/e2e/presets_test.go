@@ -117,21 +117,7 @@ func TestActivationLinkFromSettings(t *testing.T) { // [TOOL-3]
 // Next year's license has a new id, and the applications keep their key.
 func TestRenewalWithNewID(t *testing.T) { // [TOOL-3] [ACT-1]
 	c, folder := newCLI(t), t.TempDir()
-	year := func(id string, from int) string {
-		f, err := license.ParseUnverified(c.license(id, 1))
-		if err != nil {
-			t.Fatal(err)
-		}
-		start := time.Now().AddDate(from, -1, 0)
-		f.Items = f.Items[:1]
-		f.Items[0].Start, f.Items[0].Expiry = start.Unix(), start.AddDate(1, 0, 0).Unix()
-		text, _ := f.Sign(c.vendor)
-		path := filepath.Join(folder, id+".lic")
-		if err := os.WriteFile(path, text, 0o600); err != nil {
-			t.Fatal(err)
-		}
-		return path
-	}
+	year := func(id string, from int) string { return c.yearLicense(c.vendor, folder, id, from) }
 	year("1001", -1)
 	year("1002", 0)
 	year("1003", 0) // a further purchase
@@ -142,7 +128,51 @@ func TestRenewalWithNewID(t *testing.T) { // [TOOL-3] [ACT-1]
 	}
 	next := year("1004", 1)
 	c.restartWith(presets)
-	c.untilProblems("may renew any of the projects 2001-100001, 2001-100002")
-	c.ok(words("import "+next+" --project 2001-100001"), "applications of project 2001-100002 don't get this license")
+	const several = "may renew any of 2 projects, such as 2001-100001 and 2001-100002"
+	c.untilProblems(several)
+	c.fails(program.ExitFailed, several, "import", next)
+	c.ok(words("import " + next + " --project 2001-100001"))
 	c.untilProblems()
+}
+
+// The commands take a renewal to the applications too, unless the operator asks for a new project. [IMP-2]
+func TestRenewalByCommand(t *testing.T) {
+	for _, door := range []string{"import", "activate", "import --new-project Apart"} {
+		t.Run(door, func(t *testing.T) {
+			c := newCLI(t)
+			vendor, renewal := c.vendor, c.yearLicense(c.vendor, t.TempDir(), "1002", 0)
+			if door == "activate" {
+				proof.Slow(t)
+				v := newVendorSite(t)
+				must(t, c.ring.Add(v.key.Public()))
+				vendor, renewal = v.key, v.linkOf(v.sell().License)
+			}
+			c.ok(words("import " + c.yearLicense(vendor, t.TempDir(), "1001", -1)))
+			key := c.keyOf("2001-100001")
+			if c.serves(key) {
+				t.Fatal("last year's license serves")
+			}
+			if door == "import" {
+				c.ok(words("import --preview "+renewal), "it renews the license of project 2001-100001")
+			}
+			c.ok(words(door + " --yes " + renewal))
+			if got, want := c.serves(key), !strings.Contains(door, "Apart"); got != want {
+				t.Errorf("last year's key is served: %v, want %v", got, want)
+			}
+		})
+	}
+}
+
+// yearLicense writes a license for one year into a folder. That of year 0 has begun a month ago.
+func (c *cli) yearLicense(vendor license.PrivateKey, folder, id string, year int) string {
+	f, err := license.ParseUnverified(c.license(id, 1))
+	must(c.t, err)
+	start := time.Now().AddDate(year, -1, 0)
+	f.Items = f.Items[:1]
+	f.Items[0].Start, f.Items[0].Expiry = start.Unix(), start.AddDate(1, 0, 0).Unix()
+	text, err := f.Sign(vendor)
+	must(c.t, err)
+	path := filepath.Join(folder, id+".lic")
+	must(c.t, os.WriteFile(path, text, 0o600))
+	return path
 }

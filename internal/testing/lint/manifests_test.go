@@ -7,7 +7,6 @@ import (
 	"errors"
 	"io"
 	"os"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -55,19 +54,6 @@ func manifests(t *testing.T) map[string]any {
 			t.Errorf("%s: %v", kind, err)
 		}
 		objects[kind] = into.object
-	}
-}
-
-// Each way to install has the setting, with the value that leaves an upgraded server as it was. [PRJ-8]
-func TestNewInstallationsHaveProjectPasswords(t *testing.T) {
-	setting := regexp.MustCompile(`(?mi)^\s*(MUSTER_)?project.passwords: (auto|\$\{MUSTER_PROJECT_PASSWORDS:-auto\})$`)
-	for _, file := range []string{
-		"deploy/muster.yaml", "deploy/docker/compose.yaml", "deploy/compose/compose.yaml", "deploy/shop/compose.yaml",
-		"deploy/kubernetes/muster.yaml", "cmd/muster/program/service_windows.go",
-	} {
-		if !setting.MatchString(readFile(t, "../../../"+file)) {
-			t.Errorf("%s lacks project-passwords: auto", file)
-		}
 	}
 }
 

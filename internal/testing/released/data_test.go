@@ -65,15 +65,19 @@ func TestServerDataAfterLastRelease(t *testing.T) {
 	}
 }
 
-// New projects get a password only on servers that were set up with 1.3.0 or later. [PRJ-8]
-func TestUpgradeKeepsPasswordDefault(t *testing.T) {
+// The settings that 1.3.0 shipped still start the server, and new projects get a password. [PRJ-8]
+func TestUpgradedServerProtectsNewProjects(t *testing.T) {
 	withEach(t, "directory.tar.gz", func(t *testing.T, r release) {
+		settings := filepath.Join(t.TempDir(), "muster.yaml")
+		if err := os.WriteFile(settings, []byte("project-passwords: auto\n"), 0o600); err != nil {
+			t.Fatal(err)
+		}
 		s := serverOn(unpack(t, r.file("directory.tar.gz")))
-		s.start(t, shifted(t), "--project-passwords=auto") // as the shipped settings have it
+		s.start(t, shifted(t), "--config", settings)
 		var made struct{ PasswordSet bool }
 		s.port(t).asMachine(t).must(t, "POST", "projects", `{"organizationId": "200001", "name": "New"}`, &made)
-		if want := !r.isBefore(t, "1.3.0"); made.PasswordSet != want {
-			t.Errorf("a new project has a password: %t, want %t", made.PasswordSet, want)
+		if !made.PasswordSet {
+			t.Error("a new project has no password")
 		}
 	})
 }

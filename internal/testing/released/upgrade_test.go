@@ -76,7 +76,7 @@ func TestUpgradeOfServer(t *testing.T) {
 		}
 	}
 	run()
-	o.Binary, o.Args = now, []string{"--project-passwords=auto"} // as the shipped settings have it
+	o.Binary = now
 	if err := errors.Join(s.Stop(30*time.Second), s.Restart(o), fleet.Reconnect(ctx)); err != nil {
 		t.Fatal(err)
 	}
