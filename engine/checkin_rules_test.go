@@ -123,7 +123,7 @@ func TestBlockedDevice(t *testing.T) { // [DEV-5]
 	again := b.device(p)
 	again.uuid = d.uuid
 	again.refused(want("DBR"), protocol.ClientBlocked)
-	d.report(1)
+	d.reportBlocked(1)
 	if b.uses(1) != 1 {
 		t.Error("its report was thrown away")
 	}

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -14,7 +15,7 @@ func (b *bed) sites(n int) (devices []*unit) {
 	for range n {
 		var p *catalog.Project
 		b.edit(func(c *Core) (err error) {
-			if p, err = c.Edit.CreateProject("2001", "", "Site"); err == nil {
+			if p, err = c.Edit.CreateProject("2001", "", fmt.Sprint("Site ", len(c.Edit.Current().Projects))); err == nil {
 				p, err = c.EditProject(p.ID, catalog.ProjectEdit{Items: []uint32{1}})
 			}
 			return err

@@ -358,6 +358,16 @@ func (d *unit) report(count uint32) {
 	d.seq++
 }
 
+// reportBlocked sends the report of a blocked device, which is counted and answered with 160.
+func (d *unit) reportBlocked(count uint32) {
+	d.b.t.Helper()
+	a := d.send(d.reportRequest(count))
+	if a.Code != protocol.SeatFreed || a.Seq != d.seq+1 {
+		d.b.t.Fatalf("report answered %v sequence %d, want 160 and %d", a.Code, a.Seq, d.seq+1)
+	}
+	d.seq++
+}
+
 func (d *unit) release() protocol.Answer {
 	r := d.change(protocol.KindRelease)
 	r.Item = d.item

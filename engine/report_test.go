@@ -72,7 +72,7 @@ func TestReportsOfABlockedDeviceKeepNoSeat(t *testing.T) { // [DEV-5]
 	b.block(d[0])
 	for range 2 {
 		b.tick(13 * time.Hour)
-		second.report(1)
+		second.reportBlocked(1)
 	}
 	equal(t, "the held seats", b.held(1), 0)
 }

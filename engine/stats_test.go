@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"fmt"
 	"math/rand/v2"
 	"slices"
 	"testing"
@@ -35,7 +36,7 @@ func (b *bed) second(p *catalog.Project) *catalog.Project {
 	b.t.Helper()
 	var q *catalog.Project
 	b.edit(func(c *Core) (err error) {
-		if q, err = c.Edit.CreateProject(p.Organization, "", "Second"); err != nil {
+		if q, err = c.Edit.CreateProject(p.Organization, "", fmt.Sprint("Project ", len(c.Edit.Current().Projects))); err != nil {
 			return err
 		}
 		var items []uint32

@@ -171,7 +171,7 @@ func (o *editor) edit(ctx context.Context) error {
 			return o.timed("a project's items set", func() error { return o.change(ctx, project, items) })
 		}
 		return o.timed("a project made", func() error {
-			_, err := o.server.Send(ctx, http.MethodPost, "/api/v1/projects", "application/json", []byte(`{"name":"One more"}`))
+			_, err := o.server.Send(ctx, http.MethodPost, "/api/v1/projects", "application/json", fmt.Appendf(nil, `{"name":"Made %d"}`, n))
 			return err
 		})
 	})

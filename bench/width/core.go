@@ -2,6 +2,7 @@ package width
 
 import (
 	"crypto/ed25519"
+	"fmt"
 	"time"
 
 	"muster/engine"
@@ -51,7 +52,7 @@ func (b *bareCore) do(f func(*engine.Core) error) error {
 func (b *bareCore) addSites(n int) (devices []device, err error) {
 	for i := 0; i < n && err == nil; i++ {
 		err = b.do(func(c *engine.Core) error {
-			p, err := c.Edit.CreateProject(b.first.Organization, "", "Site")
+			p, err := c.Edit.CreateProject(b.first.Organization, "", fmt.Sprint("Site ", len(c.Edit.Current().Projects)))
 			if err != nil {
 				return err
 			}

@@ -39,7 +39,7 @@ func (s *site) quota(revision uint32, seats int) {
 	})
 	if err == nil {
 		err = s.Do(func(c *engine.Core) error {
-			r, err := sim.Import(c, text, catalog.ImportTarget{NewProject: fmt.Sprint("Site ", s.id)})
+			r, err := sim.Import(c, text, catalog.ImportTarget{})
 			if err == nil && revision == 1 {
 				s.key = license.LicenseKey{ProjectID: r.Project.ID, OrganizationID: "2001", Addresses: []license.Address{s.Address(s.Main)}}
 			}

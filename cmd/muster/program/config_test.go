@@ -25,8 +25,9 @@ func configured(t *testing.T, args ...string) (c serveConfig, err error) {
 	return c, c.complete(flags)
 }
 
-func TestRetiredSettingsAreAccepted(t *testing.T) {
-	for name := range retiredSettings {
+// A retired setting is accepted where it is stored. As a flag, it fails with what applies now.
+func TestRetiredSettings(t *testing.T) {
+	for name, now := range retiredSettings {
 		path := filepath.Join(t.TempDir(), "muster.yaml")
 		if err := os.WriteFile(path, []byte(name+": true\n"), 0o600); err != nil {
 			t.Fatal(err)
@@ -34,6 +35,11 @@ func TestRetiredSettingsAreAccepted(t *testing.T) {
 		t.Setenv(envName(name), "true")
 		if _, err := configured(t, "--config", path); err != nil {
 			t.Errorf("%s: %v", name, err)
+		}
+		var out strings.Builder
+		code := Run(t.Context(), []string{"serve", "--" + name + "=true"}, &out, &out)
+		if code != ExitUsage || !strings.Contains(out.String(), now) {
+			t.Errorf("--%s: exit code %d and %q, want %d and %q", name, code, out.String(), ExitUsage, now)
 		}
 	}
 }

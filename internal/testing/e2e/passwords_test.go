@@ -51,6 +51,7 @@ func (c *cli) backUp() (restore func(admin.Presets)) {
 	c.ok(words("backup " + backup))
 	return func(presets admin.Presets) {
 		c.stop()
+		must(c.t, os.RemoveAll(c.config.Data+".before-restore"))
 		c.ok(words("restore " + backup + " --replace --yes --reason test --data " + c.config.Data))
 		c.config.Presets = presets
 		c.start()
@@ -91,7 +92,7 @@ func TestKeyOpensOneProject(t *testing.T) {
 	}
 }
 
-// A project is open only if the operator says so, and that is no health problem. [PRJ-8] [ACT-8]
+// A project is open only if the operator says so, and that is no health problem. [PRJ-8]
 func TestPasswordIsDeclined(t *testing.T) {
 	proof.Slow(t)
 	c, v := newCLI(t), newVendorSite(t)
@@ -110,7 +111,6 @@ func TestPasswordIsDeclined(t *testing.T) {
 	if problems := answer[admin.Server](c, "status").Problems; len(projects) != 3 || len(problems) > 0 {
 		t.Errorf("%d projects with the problems %v, want 3 without any", len(projects), problems)
 	}
-	c.fails(program.ExitUsage, "--no-password", "serve", "--project-passwords=false")
 }
 
 // A project of 1.3 without a password is a health problem beside another one. Each remedy ends it without an outage.
@@ -239,8 +239,9 @@ func TestSettingsKeepKeysOfOldServer(t *testing.T) {
 
 func TestProjectNamesAreUnique(t *testing.T) {
 	c := newCLI(t)
-	c.importNew("1001")
-	c.importNew("1001") // a script that runs again
+	for range 2 { // a script may run again
+		c.ok(words("import " + c.file + " --new-project P1001"))
+	}
 	c.ok(words("project create --name Lab"))
 	const taken = `project 2001-100001 has the name "P1001" already`
 	second := c.writeLicense(t.TempDir(), "1002")

@@ -147,7 +147,7 @@ func TestRenewalByCommand(t *testing.T) {
 				must(t, c.ring.Add(v.key.Public()))
 				vendor, renewal = v.key, v.linkOf(v.sell().License)
 			}
-			c.ok(words("import " + c.yearLicense(vendor, t.TempDir(), "1001", -1)))
+			c.ok(words("import --trust " + vendor.ID + " " + c.yearLicense(vendor, t.TempDir(), "1001", -1)))
 			key := c.keyOf("2001-100001")
 			if c.serves(key) {
 				t.Fatal("last year's license serves")
