@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -137,6 +138,10 @@ type linkRetry struct {
 	failure error
 	pause   time.Duration
 	next    time.Time
+}
+
+func (p *presets) retriesLink() bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(p.links)), func(r *linkRetry) bool { return r.failure != nil })
 }
 
 // applyLink activates a link, unless a license was activated with its code. The daily contact takes over then. If the

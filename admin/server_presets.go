@@ -97,7 +97,7 @@ func (p *presets) apply(ctx context.Context, online bool) bool {
 	}
 	if ctx.Err() == nil {
 		p.publish(found)
-		p.rebuilding = p.rebuilding && (!online || len(found) > 0)
+		p.rebuilding = p.rebuilding && (!online || p.retriesLink())
 	}
 	return true
 }
