@@ -36,11 +36,11 @@ func showActivation(x *pageRequest) (err error) {
 	if err := x.api.Change(http.MethodPost, "activation-preview", data.Link, &data.ActivationPreview); err != nil {
 		return err
 	}
-	if data.Target, err = x.projectChoice(data.Projects, ""); err != nil {
+	if data.Target, err = x.projectChoice(data.Projects, data.Vendor); err != nil {
 		return err
 	}
 	x.Previews(data.Items, data.Servers, data.Outcome, data.MovesFrom, data.MovesLeft)
-	data.Target.Automatic = true
+	data.Target.Automatic = len(data.Projects) > 0
 	return x.Show("activate", "Look before you activate", &data)
 }
 
