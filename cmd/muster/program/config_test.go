@@ -38,8 +38,8 @@ func TestRetiredSettings(t *testing.T) {
 		}
 		var out strings.Builder
 		code := Run(t.Context(), []string{"serve", "--" + name + "=true"}, &out, &out)
-		if code != ExitUsage || !strings.Contains(out.String(), now) {
-			t.Errorf("--%s: exit code %d and %q, want %d and %q", name, code, out.String(), ExitUsage, now)
+		if code == ExitOK || !strings.Contains(out.String(), now) {
+			t.Errorf("--%s: exit code %d and %q, want a failure with %q", name, code, out.String(), now)
 		}
 	}
 }

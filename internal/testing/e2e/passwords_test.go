@@ -92,7 +92,7 @@ func TestKeyOpensOneProject(t *testing.T) {
 	}
 }
 
-// A project is open only if the operator says so, and that is no health problem. [PRJ-8]
+// With --no-password, a project is open, and is no health problem. [PRJ-8]
 func TestPasswordIsDeclined(t *testing.T) {
 	proof.Slow(t)
 	c, v := newCLI(t), newVendorSite(t)
