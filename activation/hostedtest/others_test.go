@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"net/http/cookiejar"
 	"net/url"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -33,16 +32,15 @@ func (b *bed) routesOf(id string) (routes [][2]string) {
 // Another project of the host may have a license's id as its name. The license is delivered all the same.
 func TestProjectNameIsTakenOnHost(t *testing.T) {
 	b := newBed(t)
-	first := b.sold("perpetual", "maria@example.org")
-	id, err := strconv.Atoi(first.License)
-	b.must(err)
-	next := strconv.Itoa(id + 1)
-	b.must(b.Hosts[0].Call("POST", "projects", map[string]string{"name": next}, nil))
-	second := b.sold("perpetual", "eve@example.org")
-	if second.License != next {
-		t.Fatalf("the second license is %s, want %s", second.License, next)
+	b.must(b.Hosts[0].Call("POST", "projects", map[string]any{"name": "7001", "organizationId": "1", "unlicensed": true}, nil))
+	order := map[string]any{
+		"license": "7001", "template": "perpetual", "terms": map[string]string{"Quota": "1"},
+		"customer": api.Customer{Contacts: []string{"maria@example.org"}},
 	}
-	b.licensed(b.key(second), "Eve's PC")
+	var sold api.Entitlement
+	b.must(b.Call("POST", "entitlements", order, &sold))
+	b.must(b.Arrived(sold.License))
+	b.licensed(b.key(sold), "Maria's PC")
 }
 
 // With his own code, and the ids and device UUIDs of another, a buyer sees and changes nothing of that one. [HOST-2]
