@@ -71,6 +71,8 @@ type verb struct {
 	changes, key string
 	// clears are the flags that --clear takes. With changes, it takes each optional text and list.
 	clears []string
+	// removed is for [cli.ExplainRemoved].
+	removed map[string]string
 	// outdated removes the old object's fields that conflict with the flags; nil removes nothing.
 	outdated func(before, object map[string]any)
 	// check refuses what the server would do, and the person did not mean; nil checks nothing.
@@ -151,6 +153,7 @@ func (v *verb) command(group string, began func()) *cobra.Command {
 	}
 	a.addFlags(f)
 	a.complete(c, group)
+	cli.ExplainRemoved(c, v.removed)
 	if v.method == http.MethodPut && strings.Contains(v.path, "%s") {
 		cli.NamesNew(c)
 	}

@@ -207,7 +207,7 @@ var groups = []group{
 			method: "PUT", path: "accounts/%s", fields: []field{
 				{"role", "role", text, "auditor, support, issuer or owner"},
 				password,
-			}},
+			}, removed: map[string]string{"reset": "a new password removes the app and the passkeys"}},
 		{use: "remove NAME", short: "Remove an account", method: "DELETE", path: "accounts/%s",
 			asks: about("Remove the account %s? Its sessions end at once.")},
 	}},

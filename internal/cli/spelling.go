@@ -58,6 +58,17 @@ func explainFlag(cmd *cobra.Command, err error) error {
 	return remote.Usage("%w%s", err, cmp.Or(hint, "; see --help"))
 }
 
+// ExplainRemoved makes a command refuse flags that it no longer has with what applies now, by the flag's name.
+func ExplainRemoved(cmd *cobra.Command, removed map[string]string) {
+	cmd.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
+		if unknown, ok := errors.AsType[*pflag.NotExistError](err); ok && removed[unknown.GetSpecifiedName()] != "" {
+			name := unknown.GetSpecifiedName()
+			return remote.Usage("--%s no longer exists, so leave it out: %s", name, removed[name])
+		}
+		return explainFlag(cmd, err)
+	})
+}
+
 // aliases are the names that other programs have for a verb. The first rule that claims a name gets it. Only a "set"
 // of one named thing gets aliases: "address add" must not replace all addresses.
 var aliases = []struct {

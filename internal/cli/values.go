@@ -31,7 +31,7 @@ func checkValues(cmd *cobra.Command, args []string) error {
 	given := map[string]string{}
 	err := cmd.Flags().ParseAll(args, func(flag *pflag.Flag, value string) error {
 		if input.Plain(value) == "" {
-			return emptyFlag(flag)
+			return emptyFlag(cmd, flag)
 		}
 		first, repeated := given[flag.Name]
 		if repeated && first != value && input.Single.Marks(flag) {
@@ -50,7 +50,10 @@ func checkValues(cmd *cobra.Command, args []string) error {
 	return nil
 }
 
-func emptyFlag(flag *pflag.Flag) error {
+func emptyFlag(cmd *cobra.Command, flag *pflag.Flag) error {
+	if cmd.Flag("no-"+flag.Name) != nil {
+		return remote.Usage("--%s is empty: give a value, or write --no-%[1]s for none", flag.Name)
+	}
 	if input.Clearable.Marks(flag) {
 		return remote.Usage("--%s is empty: give a value, or write \"--clear %[1]s\" to remove the current one", flag.Name)
 	}

@@ -59,9 +59,17 @@ func jsonProblem(err error) error {
 		return p
 	}
 	if field, ok := strings.CutPrefix(err.Error(), "json: unknown field "); ok {
-		return RefuseField(http.StatusBadRequest, "unknown-field", strings.Trim(field, `"`), "this request has no field %s; check its spelling", field)
+		name := strings.Trim(field, `"`)
+		return RefuseField(http.StatusBadRequest, "unknown-field", name, "this request has no field %s; %s",
+			field, cmp.Or(removedFields[name], "check its spelling"))
 	}
 	return badJSON("%s", strings.TrimPrefix(err.Error(), "json: "))
+}
+
+// removedFields have the advice for fields that requests no longer take.
+var removedFields = map[string]string{
+	"withPassword": `a new project gets a password, unless you give "noPassword": true`,
+	"reset":        "a new password removes the app and the passkeys",
 }
 
 // jsonWord is a Go type as somebody who writes JSON knows it.

@@ -139,7 +139,7 @@ func (s *session) newPassword(prompt string) (string, error) {
 	return first, err
 }
 
-// readPassword reads the flag --password: a file, or - for the standard input. After --clear, the flag is empty.
+// readPassword reads the flag --password: a file, or - for the standard input. With --no-password, the flag is empty.
 func (s *session) readPassword(path string) (*string, error) {
 	var line string
 	var err error
@@ -158,7 +158,7 @@ func (s *session) readPassword(path string) (*string, error) {
 		return nil, fmt.Errorf("--password %s: %w", path, err)
 	}
 	if line == "" {
-		return nil, remote.Usage(`--password %s: the password is empty; to remove it, write "--clear password"`, path)
+		return nil, remote.Usage("--password %s: the password is empty; write --no-password for none", path)
 	}
 	return &line, nil
 }

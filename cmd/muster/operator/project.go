@@ -187,7 +187,7 @@ func (a *connection) editProjectCommand() *cobra.Command {
 		return s.editProject(args[0], &in)
 	})
 	f.bind(cmd)
-	input.Clearable.Set(cmd.Flags(), "password", "items", "allow", "domain", "application", "process")
+	input.Clearable.Set(cmd.Flags(), "items", "allow", "domain", "application", "process")
 	return cli.Asks(cmd, "before it changes a password, ends its grace or deletes labels")
 }
 
@@ -206,9 +206,6 @@ func (a *connection) createProjectCommand() *cobra.Command {
 	cmd := a.command("create", "Create a project", cobra.NoArgs, func(s *session, _ []string) error {
 		if f.name == "" {
 			return remote.Usage("a project needs a name: give --name")
-		}
-		if f.password == "" && s.cmd.Flags().Changed("password") {
-			return remote.Usage("--password is empty: leave it out for a random password, or give --no-password")
 		}
 		rest, err := f.change(s, "")
 		if err != nil {

@@ -11,13 +11,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"muster/cmd/muster/operator"
 	"muster/engine"
 	"muster/internal/input"
-	"muster/internal/remote"
 	"muster/license"
 	"muster/server"
 	"muster/storage"
@@ -145,15 +143,7 @@ func envName(flag string) string {
 // applies now, for a caller who gives one as a flag.
 var retiredSettings = map[string]string{
 	"project-passwords": "every new project gets a session password, unless it is created with --no-password",
-}
-
-// explainRetired refuses a retired setting on the command line, and leaves other errors to the parent command.
-func explainRetired(cmd *cobra.Command, err error) error {
-	if unknown, ok := errors.AsType[*pflag.NotExistError](err); ok && retiredSettings[unknown.GetSpecifiedName()] != "" {
-		name := unknown.GetSpecifiedName()
-		return remote.Usage("--%s no longer exists, so leave it out: %s", name, retiredSettings[name])
-	}
-	return cmd.Parent().FlagErrorFunc()(cmd, err)
+	"metrics-token":     "the metrics always need a token, except under --metrics-open",
 }
 
 func (c *serveConfig) readFile(f *pflag.FlagSet) error {

@@ -17,6 +17,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/internal/build"
+	"muster/internal/cli"
 	"muster/internal/logqueue"
 	"muster/internal/machine"
 	"muster/internal/machine/tpm"
@@ -46,7 +47,7 @@ func serveCommand() *cobra.Command {
 		},
 	}
 	config.flags(cmd.Flags())
-	cmd.SetFlagErrorFunc(explainRetired)
+	cli.ExplainRemoved(cmd, retiredSettings)
 	return cmd
 }
 

@@ -91,6 +91,8 @@ func TestSlips(t *testing.T) {
 		{"muster-vendor __complete license show ''", "12\tBuyer 12 Ltd", false},
 		{"muster-vendor __complete renew --template ''", "pro", false},
 		{"muster __complete license show ''", "Desk", false},
+		{"muster-vendor account set anna --reset", "a new password removes the app", true},
+		{"muster serve --metrics-token", "always need a token", true},
 		{"muster backup list", "write ./list", true},
 		{"muster backup now", `see "muster backups --help"`, true},
 		{"muster-vendor backup help", "write ./help", true},

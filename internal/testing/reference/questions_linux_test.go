@@ -29,7 +29,7 @@ var questions = []question{
 	{"Stop counting by device?", "muster device count-use", "off", "stored use of all devices"},
 	{"Delete …?", "muster project delete", "Spare", "project Spare (1-"},
 	{"Change the session password?", "muster project edit", "Desk --password password", "refused at once"},
-	{"Remove the session password?", "muster project edit", "Team --clear password", "project Team (1-"},
+	{"Remove the session password?", "muster project edit", "Team --no-password", "project Team (1-"},
 	{"End the grace period?", "muster project edit", "Scans --password-grace 0s", "earlier license key"},
 	{"Delete the labels?", "muster project edit", "Team --device-labels=false", "labels"},
 	{"Promote this node?", "muster cluster promote", "", "other node is off"},

@@ -80,7 +80,7 @@ func TestEmptyValuesAmongOthers(t *testing.T) { // [ACT-8]
 		call{`muster-vendor renew --until 2099-01-01 --months 1 --license 12 --license " " --yes`, "--license is empty"},
 		call{`muster-vendor revise --key acme.key --modules "" --quota 6 Team.lic`, `write "--clear modules"`},
 		call{`muster-vendor license change 12 --term Modules= --yes`, `write "--clear-term Modules"`},
-		call{`muster project edit Team --password "" --yes`, `write "--clear password"`},
+		call{`muster project edit Team --password "" --yes`, "write --no-password"},
 		call{`muster project edit Team --domain example.com --domain ""`, `write "--clear domain"`},
 		call{`muster backup sealed --recipient ""`, "--recipient is empty"},
 		call{`MUSTER_LICENSE_KEY=Scans.key muster use --key ""`, "--key is empty"},
@@ -98,7 +98,7 @@ func TestClearRemoves(t *testing.T) { // [ACT-8]
 	for _, c := range []struct{ set, clear, show, value string }{
 		{"muster project edit Team --domain a.example", "muster project edit Team --clear domain", "muster project show Team", "a.example"},
 		{"muster project edit Team --allow 'ann@*'", "muster project edit Team --clear allow", "muster project show Team", "ann@"},
-		{"true", "muster project edit Team --clear password -y", "muster project show Team --json", `"passwordSet": true`},
+		{"true", "muster project edit Team --no-password -y", "muster project show Team --json", `"passwordSet": true`},
 		{"true", "muster project edit Team --clear items", "muster project show Team", "Team/item-1"},
 		{"muster alerts thresholds --uses 77", "muster alerts thresholds --clear uses", "muster alerts show | grep uses", "77"},
 		{"muster report company Gold", "muster report company --remove", "muster report company", "Gold"},
