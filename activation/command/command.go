@@ -201,7 +201,7 @@ func (v *verb) run(c *cobra.Command, a *connection, args []string) error {
 			return err
 		}
 	}
-	if err := (&request{v, c, client, args, object}).confirm(); err != nil {
+	if err := (&request{verb: v, cmd: c, client: client, args: args, object: object}).confirm(); err != nil {
 		return v.withFlag(c, err)
 	}
 	notice := terminal.Wrapping(c.ErrOrStderr())

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -27,6 +28,8 @@ type request struct {
 	client *remote.Client
 	args   []string
 	object map[string]any
+	// checkPreview fails if the preview of the question no longer holds; nil without a preview.
+	checkPreview func() error
 }
 
 // question returns what a person is asked before a request [ACT-6], or "" if it does no harm. It may print a preview.
@@ -42,7 +45,11 @@ func (r *request) confirm() error {
 	if r.verb.asks == nil || r.object["preview"] == true {
 		return nil
 	}
-	return cli.ConfirmWith(r.cmd, func() (string, error) { return r.verb.asks(r) })
+	err := cli.ConfirmWith(r.cmd, func() (string, error) { return r.verb.asks(r) })
+	if err != nil || r.checkPreview == nil {
+		return err
+	}
+	return r.checkPreview()
 }
 
 // exists reports whether the first argument names something that the verb's group has.
@@ -63,11 +70,23 @@ func (r *request) get(out any, path ...string) error {
 	return r.client.Call(r.cmd.Context(), http.MethodGet, remote.Path(path...), nil, out)
 }
 
-// preview makes the request without its effect.
-func (r *request) preview(out any) error {
-	object := maps.Clone(r.object)
-	object["preview"] = true
-	return r.client.Call(r.cmd.Context(), r.verb.method, r.verb.pathFor(r.cmd, r.args), object, out)
+// preview makes the request without its effect. The facts of its answer have to be the same after the consent [ACT-9].
+func preview[T any](r *request, planned *T, facts func(*T) any) error {
+	ask := func(out *T) error {
+		object := maps.Clone(r.object)
+		object["preview"] = true
+		return r.client.Call(r.cmd.Context(), r.verb.method, r.verb.pathFor(r.cmd, r.args), object, out)
+	}
+	r.checkPreview = func() error {
+		var now T
+		err := ask(&now)
+		if err == nil && !reflect.DeepEqual(facts(planned), facts(&now)) {
+			err = errors.New("nothing was changed, since somebody has changed a license after the question; " +
+				"run the command again to see what it would do now")
+		}
+		return err
+	}
+	return ask(planned)
 }
 
 // about is a question with the first argument in place of %s.
@@ -135,7 +154,10 @@ func askDeviceLicense(r *request, e *api.Entitlement) (string, error) {
 // askChange shows what the portal's preview shows.
 func askChange(r *request, before *api.Entitlement) (string, error) {
 	var planned api.Amended
-	if err := r.preview(&planned); err != nil {
+	facts := func(a *api.Amended) any {
+		return []any{a.Changes, a.Entitlement.LastDay, before.ChangesBesideTerms(&a.Entitlement)}
+	}
+	if err := preview(r, &planned, facts); err != nil {
 		return "", err
 	}
 	var lines []string
@@ -163,7 +185,8 @@ const signedForGood = "A license file that a customer has got can't be taken bac
 // askRenewal shows the licenses, and limits the request to them: another one may become due before the answer.
 func askRenewal(r *request) (string, error) {
 	var planned api.Renewed
-	if err := r.preview(&planned); err != nil || len(planned.Entitlements) == 0 {
+	err := preview(r, &planned, func(n *api.Renewed) any { return n.Entitlements })
+	if err != nil || len(planned.Entitlements) == 0 {
 		return "", err
 	}
 	if err := r.verb.print(terminal.NewTable(r.cmd.ErrOrStderr()), r.client.Raw); err != nil {

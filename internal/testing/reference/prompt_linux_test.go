@@ -19,6 +19,8 @@ type desk struct {
 	*servers
 	t   *testing.T
 	env []string
+	// meanwhile is a script that runs between a question and its answer.
+	meanwhile string
 }
 
 const deskSetup = `
@@ -101,6 +103,7 @@ func (d *desk) typed(line, answer string) (screen string) {
 		}
 		screen += string(part[:n])
 		for ; answered < strings.Count(screen, asked); answered++ {
+			d.must(d.meanwhile)
 			_, _ = keyboard.WriteString(answer + "\n")
 		}
 	}

@@ -206,3 +206,17 @@ func TestConsentGoesOn(t *testing.T) { // [ACT-6]
 		}
 	}
 }
+
+// Two people extend one license, and each question shows twelve months.
+func TestConsentHoldsForItsPreview(t *testing.T) { // [ACT-9]
+	d := newDesk(t)
+	for _, line := range []string{
+		"muster-vendor license change 12 --months 12", "muster-vendor renew --until 2099-01-01 --months 12 --organization 12",
+	} {
+		d.meanwhile = line + " --yes && muster-vendor license show 12 >once"
+		screen := oneLine(d.typed(line, "y"))
+		if !strings.Contains(screen, "run the command again") || d.must("muster-vendor license show 12") != d.must("cat once") {
+			t.Errorf("%s: want a refusal after the other change, got %s", line, screen)
+		}
+	}
+}
