@@ -69,7 +69,7 @@ func TestServerDataAfterLastRelease(t *testing.T) {
 func TestUpgradedServerProtectsNewProjects(t *testing.T) {
 	withEach(t, "directory.tar.gz", func(t *testing.T, r release) {
 		settings := filepath.Join(t.TempDir(), "muster.yaml")
-		if err := os.WriteFile(settings, []byte("project-passwords: auto\n"), 0o600); err != nil {
+		if err := os.WriteFile(settings, []byte("project-passwords: auto\nmetrics-token: true\n"), 0o600); err != nil {
 			t.Fatal(err)
 		}
 		s := serverOn(unpack(t, r.file("directory.tar.gz")))

@@ -6,7 +6,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -42,12 +41,6 @@ func (r release) file(name ...string) string {
 func (r release) has(name string) bool {
 	_, err := os.Stat(r.file(name))
 	return err == nil
-}
-
-func (r release) isBefore(t *testing.T, version string) bool {
-	t.Helper()
-	all := releases(t)
-	return slices.Index(all, r) < slices.IndexFunc(all, func(r release) bool { return r.version == version })
 }
 
 // accepted are the lines that list what was changed on purpose after the release.
