@@ -439,7 +439,7 @@ func TestActivationInCluster(t *testing.T) {
 			all.Go(func() {
 				var r apiRun
 				if !proof.Eventually(t.Context(), func() bool { // a busy machine may cost a leader its place
-					r = runAPI(t, "", append(words(line), "--data", s.DataDir())...)
+					r = runAPI(t, "", append(words(line), "--yes", "--data", s.DataDir())...)
 					return r.code == 0 || !strings.Contains(r.stderr, "try again")
 				}) || r.code != 0 {
 					t.Errorf("%s: %+v", line, r)

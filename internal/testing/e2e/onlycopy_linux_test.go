@@ -56,12 +56,12 @@ func TestOnlyCopyOfUsesAtTheLimits(t *testing.T) {
 	s.cluster(keeper, "export", file)
 	s.do(os.WriteFile(file, bytes.Replace([]byte(readFile(t, file)), []byte("{"), []byte(`{"partial":true,`), 1), 0o600))
 	out, err := command(t, leader, "cluster", "import", file)
-	if uses := scanned(ctx, t, leader); err == nil || !strings.Contains(out, "again with --yes") || uses != 101 {
+	if uses := scanned(ctx, t, leader); err == nil || !strings.Contains(out, "add --yes") || uses != 101 {
 		t.Errorf("an incomplete file: %v, %q, and %d uses; want a refusal, and 101", err, out, uses)
 	}
 	keyboard, terminal := proof.Terminal(t)
 	_, _ = keyboard.WriteString("n\n")
-	typed := exec.CommandContext(ctx, "bash", "--norc", "-i", "-c", `CI= "$@"; true`, "bash", built(t), "cluster", "import", file, "--data", leader.DataDir())
+	typed := exec.CommandContext(ctx, built(t), "cluster", "import", file, "--data", leader.DataDir())
 	typed.Stdin, typed.SysProcAttr = terminal, &syscall.SysProcAttr{Setsid: true, Setctty: true}
 	screen, _ := typed.CombinedOutput()
 	if uses := scanned(ctx, t, leader); !bytes.Contains(screen, []byte("[y/N]")) || uses != 101 {

@@ -56,7 +56,7 @@ func TestPortalFromAnotherPC(t *testing.T) {
 		}
 	}
 	c.ok(words("portal show"), "only at its admin address")
-	for _, name := range []string{"two words", "example.com/portal", "0.0.0.0", "*.example", ""} {
+	for _, name := range []string{"two words", "example.com/portal", "0.0.0.0", "*.example"} {
 		c.fails(program.ExitFailed, "is no host name", "portal", "open", name, "--listen", address)
 	}
 	c.fails(program.ExitFailed, "expected host:port", words("portal open example.com:70000")...)

@@ -83,6 +83,7 @@ var questions = []question{
 var harmless = map[string]string{
 	"Disable …?":                    "--enable takes it back",
 	"Remove … from this project?":   "audit undo takes it back",
+	"Keep the project open?":        "--no-password says it in words, and no key changes",
 	"Block this device?":            "unblock takes it back",
 	"Block the selected devices?":   "unblock takes it back",
 	"Clear the clone?":              "a real clone is found again",

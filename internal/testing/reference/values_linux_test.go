@@ -102,7 +102,7 @@ func TestClearRemoves(t *testing.T) { // [ACT-8]
 		{"true", "muster project edit Team --clear items", "muster project show Team", "Team/item-1"},
 		{"muster alerts thresholds --uses 77", "muster alerts thresholds --clear uses", "muster alerts show | grep uses", "77"},
 		{"muster report company Gold", "muster report company --remove", "muster report company", "Gold"},
-		{"muster device try Team -y | awk '/^device/ {print $2}' >uuid && muster device label $(cat uuid) Gold",
+		{"muster device try Desk -y | awk '/^device/ {print $2}' >uuid && muster device label $(cat uuid) Gold",
 			"muster device label $(cat uuid) --remove", "muster device show $(cat uuid)", "Gold"},
 		{"muster alerts portal https://a.example", "muster alerts portal default", "muster alerts show --json", "a.example"},
 		{"true", "muster-vendor revise --key acme.key --clear modules Team.lic -o all.lic && mv all.lic Team.lic", "cat Team.lic", "Modules: QR"},

@@ -115,7 +115,9 @@ func (s *server) greet(t *testing.T) *device {
 	if err := d.conn.SetDeadline(time.Now().Add(time.Minute)); err != nil { // ends a failure
 		t.Fatal(err)
 	}
-	hello, pending, err := protocol.AppendHello(nil, key.Addresses[0].HandshakeKey, &protocol.Hello{Project: key.ProjectID, Organization: key.OrganizationID})
+	hello, pending, err := protocol.AppendHello(nil, key.Addresses[0].HandshakeKey, &protocol.Hello{
+		Project: key.ProjectID, Organization: key.OrganizationID, Password: key.Password,
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
