@@ -214,7 +214,7 @@ test("with the term Credit, no more is used than was set aside, offline and in c
 
 test("a label is sent when the operator allows it, and taken away when there is none", async () => {
   const dir = folder();
-  const allow = (allowed: boolean) => server.cli("project", "edit", "200001-100001", `--device-labels=${allowed}`);
+  const allow = (allowed: boolean) => server.cli("project", "edit", "200001-100001", `--device-labels=${allowed}`, "-y");
   const known = async (label?: string) => {
     const client = await device({ dir, label });
     await client.checkIn();
