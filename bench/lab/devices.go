@@ -58,7 +58,7 @@ func (l *Lab) ways(ctx context.Context, r *Report, more ...step) error {
 		return err
 	}
 	defer os.RemoveAll(site.Dir)
-	server, err := site.startDefault(ctx, l.Out, "--http", "127.0.0.1:0", "--profile", l.Profile)
+	server, err := site.startDefault(ctx, l.Out, append(profileFlag(l.Profile), "--http", "127.0.0.1:0")...)
 	if err != nil {
 		return err
 	}

@@ -50,7 +50,7 @@ func (l *Lab) Standard(ctx context.Context) (*Report, error) {
 	if profile != "" && len(r.Measures) > 0 { // the profile of the ways is there
 		profile = filepath.Join(profile, "shared")
 	}
-	server, err := l.server(ctx, "--profile", profile)
+	server, err := l.server(ctx, profileFlag(profile)...)
 	if err != nil {
 		return nil, err
 	}
@@ -256,4 +256,12 @@ func watchClock(ctx context.Context, length time.Duration, h *bench.Histogram) {
 		last = time.Now() // counting is no pause
 	}
 	h.Observe(0, int(quiet.Microseconds()))
+}
+
+// profileFlag makes a server write profiles into a directory, unless that is "".
+func profileFlag(dir string) []string {
+	if dir == "" {
+		return nil
+	}
+	return []string{"--profile", dir}
 }

@@ -260,7 +260,10 @@ func TestLab(t *testing.T) {
 				loads := []string{"report, 16", "1 a record", "1,000 × depth 1", "on schedule", "UDP", "check-in"}
 				chosen = proof.Size(only, loads[rand.IntN(len(loads))])
 			}
-			args = append(args, "--rounds", "1", "--time", "1s", "--only", chosen, "--json", file)
+			args = append(args, "--rounds", "1", "--time", "1s", "--json", file)
+			if chosen != "" {
+				args = append(args, "--only", chosen)
+			}
 			cmd := exec.Command(filepath.Join(dir, "muster-bench"), args...)
 			if out, err := cmd.CombinedOutput(); err != nil {
 				t.Fatalf("%v\n%s", err, out)
