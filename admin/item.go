@@ -63,7 +63,7 @@ type Item struct {
 	Edition   string   `json:"edition"`             // the permitted edition; empty: any
 	// Where it may run: browser, mobile, server, desktop or embedded; empty: anywhere.
 	Deployment        string    `json:"deployment"`
-	Modules           []string  `json:"modules"`           // the permitted modules; empty: any
+	Modules           []string  `json:"modules"`           // the permitted modules; empty: any; "none": a program without modules
 	ChargeWay         string    `json:"chargeWay"`         // what the quota counts
 	Quota             uint64    `json:"quota"`             // the licensed number of uses or seats
 	TolerancePercent  uint64    `json:"tolerancePercent"`  // the percent above the quota that are still served
@@ -92,6 +92,10 @@ type Item struct {
 	MachinesPerUser uint8 `json:"machinesPerUser,omitempty"` // on how many machines one person can have a seat [USER-1]
 	// The permitted use above the quota, in device-slots or instance-slots of 3 minutes [CDEV-2].
 	OveruseBudget uint64 `json:"overuseBudget,omitempty"`
+	// The tokens that each module of a token pool costs; "none" is a program without modules [MOD-3].
+	Tokens map[string]uint16 `json:"tokens,omitempty"`
+	// With updatesUntil: applications that state no day of release are refused [FILE-7].
+	UndatedRefused bool `json:"undatedRefused,omitempty"`
 	// The vendor's own terms for the application, by name [VAL-1].
 	Values map[string]string `json:"values,omitempty"`
 	// Releases of the application after this day (YYYY-MM-DD) are refused [OWN-1].
@@ -317,7 +321,13 @@ func (v *Item) setTerms(i *catalog.Item) {
 	v.Domains, v.ExtraSuffixes = append(v.Domains, i.Domains...), append(v.ExtraSuffixes, i.ExtraSuffixes...)
 	v.SeatsFreedByHandMax = i.FreeCapSeats()
 	v.SlotCeiling, v.Credit, v.MachineBound = i.Ceiling, i.Credit, i.MachineBound
-	v.MachinesPerUser = i.MachinesPerUser
+	v.MachinesPerUser, v.UndatedRefused = i.MachinesPerUser, i.UndatedRefused
+	if i.IsTokenPool() {
+		v.Tokens = make(map[string]uint16, len(i.Tokens))
+		for _, cost := range i.Tokens {
+			v.Tokens[cost.Module] = cost.Tokens
+		}
+	}
 	v.Values, v.BorrowSeconds, v.Every = i.Values.Map(), i.Borrow, i.Every.String()
 	if i.UpdatesUntil != 0 {
 		v.UpdatesUntil = license.DayBefore(i.UpdatesUntil)

@@ -57,13 +57,18 @@ func (i *Item) signed() license.Item {
 		DependsOn: i.DependsOn, Domains: i.Domains, ExtraSuffixes: i.ExtraSuffixes, Revoked: i.Revoked,
 		FreeCap: int64(i.SeatsFreedByHandMax), OveruseBudget: int64(i.OveruseBudget), SlotCeiling: int64(i.SlotCeiling),
 		Credit: i.Credit, ActiveTime: i.ActiveTimeSeconds, MachineBound: i.MachineBound, Borrow: i.BorrowSeconds,
-		MachinesPerUser: i.MachinesPerUser,
+		MachinesPerUser: i.MachinesPerUser, UndatedRefused: i.UndatedRefused,
 	}
 	it.Every, _ = license.ParseEvery(i.Every)
 	it.UpdatesUntil, _ = license.ParseTime(i.UpdatesUntil, true)
 	for _, text := range i.Networks {
 		network, _ := netip.ParsePrefix(text)
 		it.Networks = append(it.Networks, network)
+	}
+	for _, module := range i.Modules {
+		if cost, found := i.Tokens[module]; found {
+			it.Tokens = append(it.Tokens, license.ModuleCost{Module: module, Tokens: cost})
+		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(i.Values)) {
 		it.Values = append(it.Values, license.Value{Name: name, Text: i.Values[name]})

@@ -57,6 +57,18 @@ type fieldRule[T any] struct {
 
 const required, optional = true, false
 
+// unless leaves the field out of the text where other fields imply it.
+func (r fieldRule[T]) unless(implied func(*T) bool) fieldRule[T] {
+	write := r.write
+	r.write = func(t *T) []string {
+		if implied(t) {
+			return nil
+		}
+		return write(t)
+	}
+	return r
+}
+
 // readFields fills in one section. It lists every fault, so that a draft can be put right in one go.
 func readFields[T any](rules []fieldRule[T], into *T, from section) (faults []*Error) {
 	seen := make(map[string]bool, len(rules))

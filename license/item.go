@@ -49,7 +49,7 @@ type Item struct {
 	Versions   []uint16 // major versions; empty = any
 	Edition    string   // [A-Za-z0-9._-]{1,32}; "" = any
 	Deployment string   // browser, mobile, server, desktop, embedded; "" = any
-	Modules    []string // [A-Za-z0-9._-]{1,32} each; empty = all; of Page: core, webcam, pdfr, ocr [PAGE-1]
+	Modules    []string // [A-Za-z0-9._-]{1,32} each, or NoModule; empty = all; of Page: core, webcam, pdfr, ocr [PAGE-1]
 
 	ChargeWay ChargeWay
 	Quota     uint64 // in the unit of the charge way; 0 is legal: only history is kept
@@ -87,11 +87,17 @@ type Item struct {
 	// MachinesPerUser limits the machines on which one person has a seat. 0: not named, see UserMachines [USER-1].
 	MachinesPerUser uint8 `json:",omitempty"`
 
+	// Tokens makes a concurrent-instance item a token pool, and names its Modules [MOD-3].
+	Tokens []ModuleCost `json:",omitempty"`
+	// UndatedRefused applies UpdatesUntil also to applications that state no day of release. "Undated: refused" in the
+	// text [FILE-7].
+	UndatedRefused bool `json:",omitempty"`
+
 	Revoked bool // withdrawn by the vendor: 113
 }
 
 // NewItem is an item of a charge way with every default filled in. Concurrent instances are for the server deployment
-// only [INST-1]. The zero charge way may be given when it is not known yet.
+// only, except in token pools [INST-1]. The zero charge way may be given when it is not known yet.
 func NewItem(way ChargeWay) Item {
 	it := Item{
 		Grace: defaultGrace, OfflineFor: way.defaultOfflineFor(),
@@ -218,8 +224,15 @@ func (it Item) OveruseSlots() uint64 {
 }
 
 // CoversRelease reports whether the item is for a release of the application, by its day since 1970. An application that
-// states no day, 0, is older than the term UpdatesUntil, and is covered [OWN-1].
-func (it Item) CoversRelease(released uint32) bool { return coversRelease(it.UpdatesUntil, released) }
+// states no day, 0, is covered unless the item refuses undated ones [OWN-1], [FILE-7].
+func (it Item) CoversRelease(released uint32) bool {
+	if released == 0 && it.refusesUndated() {
+		return false
+	}
+	return coversRelease(it.UpdatesUntil, released)
+}
+
+func (it Item) refusesUndated() bool { return it.UndatedRefused && it.UpdatesUntil != 0 }
 
 func coversRelease(updatesUntil int64, released uint32) bool {
 	return updatesUntil == 0 || int64(released)*day < updatesUntil
@@ -246,7 +259,8 @@ var itemFields = []fieldRule[Item]{
 	listField("Versions", func(it *Item) *[]uint16 { return &it.Versions }, parseVersion),
 	textField("Edition", optional, func(it *Item) *string { return &it.Edition }),
 	textField("Deployment", optional, func(it *Item) *string { return &it.Deployment }),
-	listField("Modules", func(it *Item) *[]string { return &it.Modules }, parseText),
+	listField("Modules", func(it *Item) *[]string { return &it.Modules }, parseText).unless((*Item).IsTokenPool),
+	listField("Tokens", func(it *Item) *[]ModuleCost { return &it.Tokens }, parseModuleCost),
 	{
 		name: "ChargeWay", required: true,
 		read: func(it *Item, s string) error {
@@ -309,6 +323,17 @@ var itemFields = []fieldRule[Item]{
 		},
 		write: func(it *Item) []string { return one(DayBefore(it.UpdatesUntil), it.UpdatesUntil != 0) },
 	},
+	{
+		name: "Undated",
+		read: func(it *Item, s string) error {
+			if s != "refused" && s != "allowed" {
+				return fmt.Errorf("%q is neither refused nor allowed", s)
+			}
+			it.UndatedRefused = s == "refused"
+			return nil
+		},
+		write: func(it *Item) []string { return one("refused", it.refusesUndated()) },
+	},
 	durationField("Borrow", func(it *Item) *int64 { return &it.Borrow }, func(it *Item) bool { return it.Borrow != 0 }),
 	{
 		name:  "Every",
@@ -346,6 +371,10 @@ func readItem(from section) (Item, []*Error) {
 	if !slices.ContainsFunc(from.fields, func(f Field) bool { return f.Name == "OfflineFor" }) {
 		it.OfflineFor = it.ChargeWay.defaultOfflineFor()
 	}
+	if it.IsTokenPool() {
+		it.completeTokenPool(from)
+	}
+	it.UndatedRefused = it.refusesUndated()
 	for _, f := range faults {
 		f.Item = it.ID
 	}

@@ -51,6 +51,7 @@ func (it Item) check() []*Error {
 		return c.faults
 	}
 	c.chargeWayTerms()
+	c.tokens()
 	c.borrowAndPeriod()
 	c.domainTerms()
 	return c.faults
@@ -96,7 +97,11 @@ func (c *itemCheck) permits() {
 		}
 		return "is not a network; the bits after the prefix must be zero, as in 10.0.0.0/8"
 	})
-	checkList(c, "Modules", c.Modules, ListMax, func(m string) string {
+	modulesField := "Modules"
+	if c.IsTokenPool() {
+		modulesField = "Tokens"
+	}
+	checkList(c, modulesField, c.Modules, ListMax, func(m string) string {
 		switch {
 		case !token(m, 32, "._-"):
 			return "is not a module name; use 1 to 32 of A-Z a-z 0-9 . _ -"
@@ -162,8 +167,8 @@ func (c *itemCheck) chargeWayTerms() {
 	if c.MachineBound && !c.BindsMachines() {
 		c.bad("Machine", "is not for charge way domain, nor for browsers: pages don't know their machine")
 	}
-	if way == ConcurrentInstance && c.Deployment != "server" {
-		c.bad("Deployment", "is server for charge way %s, and nothing else", way)
+	if way == ConcurrentInstance && c.Deployment != "server" && !c.IsTokenPool() {
+		c.bad("Deployment", "is server for charge way %s, unless the item has Tokens", way)
 	}
 	switch {
 	case c.FreeCap != ownDefault && !way.countsDevices() && c.Borrow == 0:

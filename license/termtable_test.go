@@ -12,6 +12,9 @@ import (
 func TestEveryFieldHasARow(t *testing.T) {
 	for _, field := range reflect.VisibleFields(reflect.TypeFor[Item]()) {
 		was, is := NewItem(Scan), NewItem(Scan)
+		if field.Name == "UndatedRefused" { // it has no effect alone
+			was.UpdatesUntil, is.UpdatesUntil = day, day
+		}
 		switch v := reflect.ValueOf(&is).Elem().FieldByIndex(field.Index); {
 		case v.CanInt():
 			v.SetInt(v.Int() + 2)
@@ -76,14 +79,14 @@ func TestShorterOfflineUseIsALoss(t *testing.T) {
 }
 
 // A server refuses a file with a field that it does not know. [FILE-6]
-func TestOldestServerKnowsEveryField(t *testing.T) {
+func TestEveryFieldHasItsFirstServer(t *testing.T) {
 	known := strings.Fields(`LicenseId Alias LicenseTextVersion OrganizationID LicenseStatus Revision Trial Issued Activated
 		ServerUUID Bindings Standby ItemId Description Product Versions Edition Deployment Modules ChargeWay Quota Start Expiry
 		Grace OfflineFor Tolerance FromFirstUse DependsOn Networks Domains ExtraSuffixes FreeCap OveruseBudget ActiveTime
 		Revoked SlotCeiling Credit Machine Every Borrow UpdatesUntil Values MachinesPerUser`)
 	check := func(name string) {
-		if !slices.Contains(known, name) {
-			t.Errorf("servers of 1.3 refuse %s: --for and serverVersion must refuse it for them, see issue.ServerVersion", name)
+		if slices.Contains(known, name) == slices.Contains(fieldsSince14, name) {
+			t.Errorf("%s must be either known to servers of 1.3, or in fieldsSince14", name)
 		}
 	}
 	for _, rule := range headerFields {

@@ -170,11 +170,6 @@ func (i *Item) hasModules(wanted [][]byte) bool {
 	return true
 }
 
-// TakesSeats says whether a device that holds a seat on the item stays there.
-func (i *Item) TakesSeats() bool {
-	return i.ChargeWay.Period() > 0 || i.ChargeWay.Leased()
-}
-
 // registrable reduces a host name to the domain that is licensed as one: the
 // label below its public suffix, or below one of the item's own suffixes, the
 // longest that fits [DOM-1]. A name that is a suffix itself, an address or a
