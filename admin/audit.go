@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"reflect"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -213,7 +214,7 @@ func (a *eventAPI) snapshot(r *http.Request) (*Change, error) {
 	}
 	for _, item := range items {
 		if item != nil {
-			s.Items[item.Name()] = usageView(item)
+			s.Items[item.Name()] = usageView(catalog, item)
 		}
 	}
 	return s, nil
@@ -229,7 +230,7 @@ func (c *Change) since(last *Change) *Change {
 		change.Counts = c.Counts
 	}
 	for name, usage := range c.Items {
-		if was, known := last.Items[name]; !known || was != usage {
+		if was, known := last.Items[name]; !known || !reflect.DeepEqual(was, usage) {
 			change.Items[name] = usage
 		}
 	}

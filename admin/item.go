@@ -128,7 +128,7 @@ type Item struct {
 // Usage is what was counted of an item.
 type Usage struct {
 	Uses           uint64 `json:"uses"`           // scans or pages in the item's life, or in the period of its quota
-	Held           uint64 `json:"held"`           // how many devices have a seat or, for scans and pages, a valid grant
+	Held           uint64 `json:"held"`           // how many seats, instances or tokens are held; for scans and pages, how many devices have a valid grant
 	Authorizations uint64 `json:"authorizations"` // how many check-ins were granted
 	Reports        uint64 `json:"reports"`        // how many reports of use were counted
 	// Scans or pages above a device's ceiling that await the operator's decision [SCAN-3].
@@ -146,6 +146,8 @@ type Usage struct {
 	// The quota with its tolerance; from there on, devices get error 120 [SCAN-2], [DEV-3].
 	Limit   uint64 `json:"limit"`
 	Waiting uint64 `json:"waiting,omitempty"` // how many devices are in the queue for a seat [WAIT-1]
+	// The tokens that each module of a token pool holds now; they add up to held [MOD-3].
+	Tokens map[string]uint64 `json:"tokens,omitempty"`
 	// Seats beyond the quota, a cap or a reserve: they are not renewed [SEAT-1].
 	Surplus uint64 `json:"surplus,omitempty"`
 
@@ -294,7 +296,7 @@ func itemView(cat *catalog.Catalog, i *catalog.Item, now int64) Item {
 		Name: i.Name(), LicenseID: i.License.File.LicenseID, ItemID: i.ID, OrganizationID: i.License.File.OrganizationID,
 		State: i.State(now), Suspended: i.License.Suspended, Removed: i.Removed, Trial: i.IsTrial(),
 		Versions: []uint16{}, Modules: []string{}, Networks: []string{}, Domains: []string{}, ExtraSuffixes: []string{},
-		Projects: []string{}, Usage: usageView(i),
+		Projects: []string{}, Usage: usageView(cat, i),
 	}
 	for _, ordinal := range cat.ItemProjects(i) {
 		view.Projects = append(view.Projects, cat.Projects[ordinal].ID)
@@ -337,13 +339,13 @@ func (v *Item) setTerms(i *catalog.Item) {
 	}
 }
 
-func usageView(i *catalog.Item) Usage {
+func usageView(cat *catalog.Catalog, i *catalog.Item) Usage {
 	u := Usage{
 		Held:           i.Usage.Held.Load(),
 		Authorizations: i.Usage.Authorizations.Load(), Reports: i.Usage.Reports.Load(),
 		Overuse: i.Usage.Overuse.Load(), Disputed: i.Usage.Disputed.Load(),
 		SetAside: i.Usage.SetAside.Load(), Unlimited: i.Usage.Unlimited.Load(),
-		Waiting: i.Usage.Waiting.Load(),
+		Waiting: i.Usage.Waiting.Load(), Tokens: cat.HeldTokens(i),
 	}
 	if from := i.Usage.PeriodFrom.Load(); from != 0 {
 		u.PeriodFrom, u.PeriodTo, u.AllUses = words.UnixTime(from), words.UnixTime(i.PeriodAt(from).To), i.Usage.AllUses.Load()

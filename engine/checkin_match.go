@@ -9,6 +9,7 @@ import (
 type match struct {
 	item  *catalog.Item
 	holds bool // the client holds an active seat on it
+	need  need
 	shortage
 	// moving are the items whose seats come along from another machine, see isCopy.
 	moving    []uint32
@@ -26,68 +27,80 @@ func refusing(code protocol.Code, item *catalog.Item) match {
 // candidate is an item that could serve a check-in. Its fields are in the order in which they decide.
 type candidate struct {
 	item *catalog.Item
+	// asked is false for an add-on, if the program asks for no module and has not borrowed it [MOD-1].
+	asked bool
 	// borrowed is until when the client would work without contact, by its loan or by the one that it asks for.
 	borrowed uint32
 	inForce  bool // not in its grace: the license that follows may be there, also for a device that holds a seat
-	holds    bool
+	renews   bool
 	room     room
 }
 
-func (c *Core) candidate(d *Decision, item *catalog.Item, own *seat, room room) candidate {
-	borrowed := max(c.loanOf(&d.Request.UUID, item.Ordinal).borrowed, c.borrowing(d, item).borrowed)
-	return candidate{item, borrowed, c.now < item.Expiry, own != nil && item.TakesSeats(), room}
+func (c *Core) candidate(d *Decision, item *catalog.Item, n *need, room room) candidate {
+	asked := !item.IsAddOnFor(d.Request.CheckIn) || n.lent.borrowed != 0 && c.isBorrower(d, item.Ordinal)
+	borrowed := max(n.lent.borrowed, c.borrowing(d, item).borrowed)
+	return candidate{item, asked, borrowed, c.now < item.Expiry, n.renews(item), room}
 }
 
 // consider takes another candidate if it is better. Of equal ones, the first in the usage order stays.
-func (best *candidate) consider(other candidate) {
-	better := other.room > best.room
+func (best *candidate) consider(other candidate) (better bool) {
+	better = other.room > best.room
 	switch {
 	case other.room == roomNone || best.item == nil:
+	case other.asked != best.asked:
+		better = other.asked
 	case other.borrowed != best.borrowed:
 		better = other.borrowed > best.borrowed
 	case other.inForce != best.inForce:
 		better = other.inForce
-	case other.holds != best.holds:
-		better = other.holds
+	case other.renews != best.renews:
+		better = other.renews
 	}
 	if better {
 		*best = other
 	}
+	return better
 }
 
 // find looks for the item that serves a check-in [PRJ-6], [EXH-1]. Without one it says why, by the item that got
 // furthest.
 func (c *Core) find(p *catalog.Project, d *Decision, seats *clientSeats, stream uint32) match {
 	var best candidate
+	var bestNeed need
 	m, furthest := refusing(protocol.NothingFits, nil), catalog.Stage(-1)
 	longest := uint32(0) // of the loans that the client has
 	overQuota := false
 	c.full = c.full[:0]
 	for _, item := range p.Items {
 		at, code := p.Permits(item, d.Request.CheckIn, d.Client, c.now)
-		if at == catalog.StageBorrow && d.Request.CheckIn.BorrowUntil != 0 {
-			longest = max(longest, c.loanOf(&d.Request.UUID, item.Ordinal).borrowed)
+		var n need
+		if at == catalog.StageBorrow {
+			n = c.needOf(seats, item, d.Request.CheckIn)
+		}
+		if d.Request.CheckIn.BorrowUntil != 0 && c.candidate(d, item, &n, roomNone).asked {
+			longest = max(longest, n.lent.borrowed)
 		}
 		why := shortage{code: code}
 		if code == protocol.OK {
-			_, own := seats.held(item.Ordinal)
 			var room room
-			room, why = c.roomFor(d, p, item, own, stream)
+			room, why = c.roomFor(d, p, item, &n, stream)
 			if why.queues(item) {
 				c.full = append(c.full, item)
 			}
 			overQuota = overQuota || LacksRoom(why.code) && !ByShare(why.cause)
-			best.consider(c.candidate(d, item, own, room))
+			if best.consider(c.candidate(d, item, &n, room)) {
+				bestNeed = n
+			}
 			at = catalog.StageQuota
 		}
 		if why.code != protocol.OK && at > furthest || why.cause == protocol.CauseIdle {
-			m, furthest = match{item: item, shortage: why}, at
+			m, furthest = match{item: item, need: n, shortage: why}, at
 		}
 	}
 	if best.item != nil && best.borrowed >= longest { // a refusal leaves the device its longer loan
-		m = match{item: best.item, holds: best.holds}
+		m = match{item: best.item, holds: bestNeed.own != nil && best.item.TakesSeats(), need: bestNeed}
 	} else if former := c.findPredecessor(d, p, &m); former != nil && longest == 0 {
-		m = match{item: former.item, replaces: former}
+		m = match{item: former.item, need: c.needOf(new(clientSeats), former.item, d.Request.CheckIn), replaces: former}
 	}
 	m.full, m.overQuota = c.full, overQuota
 	return m

@@ -23,7 +23,7 @@ func TestNewFunctionWaitsForAllNodes(t *testing.T) { // [HA-13]
 
 // A node stops at an unknown effect. So a new kind needs a new level, and a line here. [HA-13]
 func TestEveryEffectHasItsLevel(t *testing.T) {
-	lastKinds := map[catalog.Level]uint8{catalog.OldestLevel: effUseSetBack}
+	lastKinds := map[catalog.Level]uint8{catalog.OldestLevel: effUseSetBack, catalog.LevelHolds: effHold}
 	for kind := lastKinds[catalog.OwnLevel] + 1; kind != 0; kind++ {
 		if newEffect(kind) != nil {
 			t.Errorf("effect %d has no level: add one, and write the effect only after Core.RequireLevel", kind)

@@ -25,6 +25,8 @@ type Decision struct {
 	shown uint32
 	// resumed says that this is the first change of a retired stream since it has asked for its place.
 	resumed bool
+	// module is the ordinal of the module of a token pool that a report or release names, 0: none.
+	module uint16
 	// Memory is where an answer that is more than a Reply stands; nil: anywhere.
 	Memory *Answers
 }
@@ -126,6 +128,10 @@ func (c *Core) decide(d *Decision) {
 		c.answerRefused(d, protocol.NotServing, nil, 0)
 		return
 	}
+	if d.Request.Item > catalog.ItemsMax {
+		c.decideForModule(d)
+		return
+	}
 	switch d.Request.Kind {
 	case protocol.KindReport, protocol.KindReportReceipt:
 		if len(d.Request.Position) > 0 {
@@ -146,6 +152,17 @@ func (c *Core) decide(d *Decision) {
 	case protocol.KindSeats:
 		c.listSeats(d)
 	}
+}
+
+// decideForModule decides a request that names a module of a token pool, see [hold.grantItem].
+func (c *Core) decideForModule(d *Decision) {
+	number := d.Request.Item
+	d.module, d.Request.Item = uint16(number>>16), uint32(uint16(number))
+	c.decide(d)
+	if a := d.Reply.Detail; a != nil && a.Item == d.Request.Item {
+		a.Item = number
+	}
+	d.module, d.Request.Item = 0, number
 }
 
 // refuse answers with a code and records the denial [STAT-4].

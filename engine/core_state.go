@@ -22,6 +22,7 @@ const (
 	tableUse
 	tableRefusals
 	tableShortages
+	tableHolds
 	// Tables is the number of tables.
 	Tables
 )
@@ -32,7 +33,7 @@ type state struct {
 
 	metaTable, deviceTable, seatTable, counterTable, slotTable      table.Table
 	detailTable, minuteTable, labelTable, creditTable, machineTable table.Table
-	useTable, refusalTable, shortageTable                           table.Table
+	useTable, refusalTable, shortageTable, holdTable                table.Table
 
 	derived bool   // what follows from rows and objects is kept up
 	leading bool   // entries are decided here, not replayed, so missing rows are created

@@ -240,6 +240,7 @@ const (
 	Rejected                      // uses of a day that the operator rejected, by project and item; older releases kept no day
 	ItemDenials                   // Denials by project, item and code
 	Demand                        // an item's part of the most seats that its pool needed at a time: see [DemandPart]
+	Tokens                        // the most tokens that a module of a token pool held at a time, by item, hour and day
 	Measures
 )
 

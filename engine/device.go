@@ -40,13 +40,14 @@ type StreamView struct {
 // SeatView is a client's place on one item through one project: its seat there,
 // held or ended. A seat is held once, by one of the places on its item [CLI-9].
 type SeatView struct {
-	Item            uint32 // ordinal
-	Project         uint32 // ordinal
-	ActiveUntil     int64  // unix seconds
-	LastUse         int64  // unix seconds, begin of the newest day or slot that a report counted, 0: none
-	IdleSeconds     *int64 // of a held floating seat; nil: not known
-	Instances       uint32 // concurrent-instance, else 0
-	Machines        int    // of a user, on a held seat [USER-1]
+	Item            uint32       // ordinal
+	Project         uint32       // ordinal
+	ActiveUntil     int64        // unix seconds
+	LastUse         int64        // unix seconds, begin of the newest day or slot that a report counted, 0: none
+	IdleSeconds     *int64       // of a held floating seat; nil: not known
+	Instances       uint32       // concurrent-instance, else 0
+	Modules         []HeldModule // of a held seat in a token pool
+	Machines        int          // of a user, on a held seat [USER-1]
 	Held            bool
 	Released, Freed bool
 	Surplus         bool // held, and not renewed [SEAT-1]
@@ -209,10 +210,14 @@ func (c *Core) Device(uuid [16]byte) (*DeviceView, error) {
 		if s.item != 0 {
 			setAside, notReported := c.creditsOf(cl, s)
 			l := c.loans.at(at)
+			var modules []HeldModule
+			if s.held(c.second) {
+				modules = c.heldModules(&seats, s.item)
+			}
 			v.Seats = append(v.Seats, SeatView{
 				Item: s.item, Project: uint32(s.project), ActiveUntil: int64(s.activeUntil),
 				LastUse: c.lastUse(at, s), IdleSeconds: seats.idleSeconds(at),
-				Instances: s.instances(), Held: s.held(c.second),
+				Instances: s.instances(), Modules: modules, Held: s.held(c.second),
 				Machines: c.machinesOn(&seats, s.item),
 				Released: s.flags&(seatReleased|seatLeaving) != 0, Freed: c.isFreed(s),
 				Surplus: c.isSurplus(s), Freeing: c.freeingWayOf(at),
@@ -369,6 +374,7 @@ type Holder struct {
 	Surplus, Freed     bool // the seat is not renewed
 	GrantOver          bool // the seat outlasts its grant
 	Freeing            FreeingWay
+	Modules            []HeldModule // in a token pool
 }
 
 // Holders visits the devices that hold a seat on an item, from a row of the device table
@@ -389,7 +395,7 @@ func (c *Core) Holders(item, from uint32, visit func(*Holder)) (next uint32) {
 		l := c.loans.at(at)
 		h := Holder{UUID: d.uuid, Borrowed: int64(l.borrowed), Licensed: int64(l.licensed)}
 		h.Surplus, h.Freed, h.Freeing = c.isSurplus(held), c.isFreed(held), c.freeingWay(at, early)
-		h.GrantOver = held.grantEnd() <= c.second
+		h.GrantOver, h.Modules = held.grantEnd() <= c.second, c.heldModules(&seats, item)
 		c.streams(seats.cl, func(_ uint32, d *deviceRow) bool {
 			if first := int64(d.firstSeen) * calendar.DaySeconds; h.FirstSeen == 0 || first < h.FirstSeen {
 				h.FirstSeen = first

@@ -55,6 +55,7 @@
 //   - share: what is used of an item through one project [PRJ-7].
 //   - credit: uses of an item that are set aside for a stream before they happen [SCAN-4].
 //   - loan: why a seat is held without contact: it is borrowed, or has a device license.
+//   - hold: a module of a token pool, or a number of instances, for which a seat has grants [MOD-3], [INST-4].
 //   - pool: items whose quotas add up; demand: their held, awaited and refused seats [STAT-7].
 //   - slot: three minutes of the UTC day; hour and day have their usual meaning.
 //   - series: a measure by slot, hour or day [STAT-1]; total: since the beginning.
@@ -74,6 +75,7 @@
 //   - report, counter, slot: a report, the counters that it adds to, and the slots in which a seat was counted
 //   - scan: uses that are set aside, above the ceiling, or rejected afterwards
 //   - seat: the holders of seats, how a seat ends, moves or is freed, and named users
+//   - hold: the modules and instances of a seat, and the tokens of each module
 //   - queue: devices that wait for a seat, and the seats that are kept for them
 //   - loan: seats that are held without contact, by borrowing or by a device license
 //   - device: what operators read and change of single devices

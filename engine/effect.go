@@ -49,6 +49,7 @@ const (
 	effRefusal     = 36 // a device's latest refusal
 	effShortage    = 37 // an item had no room for a device
 	effUseSetBack  = 38 // use by device and refusals follow a clock that is set back
+	effHold        = 39 // a hold's new content
 )
 
 // EntryKind is the journal entry kind of a batch of effects.
@@ -86,6 +87,8 @@ func newEffect(kind uint8) effect {
 		return &linkEffect{}
 	case effSeat:
 		return &seatEffect{}
+	case effHold:
+		return &holdEffect{}
 	case effSeatRow:
 		return &seatRowEffect{}
 	case effFlags:

@@ -138,6 +138,40 @@ func (e *seatEffect) apply(c *Core) {
 	*s = e.seat
 }
 
+// holdEffect gives a hold its new content. The first one of a row gives the row to a client.
+type holdEffect struct {
+	place holdPlace
+	owner uint32 // primary device row
+	hold  hold
+}
+
+func (e *holdEffect) append(b []byte) []byte {
+	b = le.AppendUint32(le.AppendUint32(append(b, effHold), uint32(e.place)), e.owner)
+	for _, v := range [...]uint16{e.hold.item, e.hold.module, e.hold.weight, e.hold.flags} {
+		b = le.AppendUint16(b, v)
+	}
+	return le.AppendUint32(b, e.hold.until)
+}
+
+func (e *holdEffect) read(r *reader) {
+	*e = holdEffect{holdPlace(r.u32()), r.u32(), hold{r.u16(), r.u16(), r.u16(), r.u16(), r.u32()}}
+}
+
+func (e *holdEffect) apply(c *Core) {
+	n := uint32(e.place) / holdsPerRow
+	isNew := n == c.holdTable.Rows()
+	row := (*holdRow)(c.holdTable.Edit(n, c.index))
+	h := &row.holds[e.place%holdsPerRow]
+	if c.derived {
+		if isNew {
+			c.holdIndex.link(n, e.owner)
+		}
+		c.holdIndex.count(h, -1)
+		c.holdIndex.count(&e.hold, 1)
+	}
+	row.owner, *h = e.owner, e.hold
+}
+
 // seatRowEffect begins a row of further seats of a client.
 type seatRowEffect struct {
 	row, owner uint32

@@ -53,6 +53,13 @@ func (e *clockEffect) apply(c *Core) {
 	for n := range c.seatTable.Rows() * seatsPerRow {
 		c.setSeatBack(inSeats|place(n), &c.seatRow(n / seatsPerRow).seats[n%seatsPerRow], until)
 	}
+	for n := range c.holdTable.Rows() {
+		for i, h := range c.holdRow(n).holds {
+			if limit, known := until[uint32(h.item)]; known && h.until > limit && h.flags&holdLent == 0 {
+				(*holdRow)(c.holdTable.Edit(n, c.index)).holds[i].until = limit
+			}
+		}
+	}
 	for n := range c.creditTable.Rows() {
 		if limit, known := until[c.credit(n).item]; known && c.credit(n).until > limit {
 			(*creditRow)(c.creditTable.Edit(n, c.index)).until = limit

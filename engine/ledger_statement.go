@@ -181,7 +181,7 @@ func (q *StatementQuery) readItem(c *Core, item *catalog.Item) *statedItem {
 			i.counts[n] = r.values[valueUses]
 			i.size++
 		}
-		if i.hasPeak(r.key) {
+		if i.hasPeak(r.key) || c.counters.counts(r.key, Tokens) {
 			i.size++
 		}
 	}
@@ -245,7 +245,7 @@ func (q *StatementQuery) prove() (err error) {
 func (q *StatementQuery) readDays(c *Core, i *statedItem, budget *int) (done bool) {
 	last := Day.At(q.Made)
 	read := func(k counterKey, m Measure, total uint64) {
-		u := ledger.Use{Peak: m == Concurrency, Total: total, First: int64(q.first)}
+		u := ledger.Use{Peak: m != Uses, Total: total, First: int64(q.first)}
 		u.Days = make([]uint64, last-q.first+1)
 		days := SeriesQuery{measure: m, grain: Day, first: q.first}
 		*budget -= 1 + days.add(c, u.Days, k.project, k.item, k.module, ledger.DaysMax)
@@ -259,6 +259,9 @@ func (q *StatementQuery) readDays(c *Core, i *statedItem, budget *int) (done boo
 		}
 		if i.hasPeak(k) {
 			read(k, Concurrency, 0)
+		}
+		if c.counters.counts(k, Tokens) {
+			read(k, Tokens, 0)
 		}
 	}
 	for ; len(i.unread) > 0 && *budget > 0; *budget -= seriesStep {

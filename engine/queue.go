@@ -28,11 +28,11 @@ const (
 type waiter struct {
 	uuid      [16]byte
 	project   uint32
-	seats     uint64 // seats that it needs: one, or the number of its instances
-	turn      uint64 // journal position at which it joined; it orders the queue without a clock
-	since     int64  // unix seconds
-	deadline  int64  // unix seconds
-	lastAsked int64  // unix seconds
+	asks      protocol.CheckIn // only its instances and modules
+	turn      uint64           // journal position at which it joined; it orders the queue without a clock
+	since     int64            // unix seconds
+	deadline  int64            // unix seconds
+	lastAsked int64            // unix seconds
 	queues    []*queue
 
 	catalog    *catalog.Catalog // the catalog at its last check-in

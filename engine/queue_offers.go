@@ -16,17 +16,13 @@ type offerMark struct {
 
 func (c *Core) offerMark() offerMark { return offerMark{c.shares.moved, c.catalog, c.now} }
 
-// mayPass says whether a check-in can have the seats that an item has room for, or has to leave them to waiters. own is
-// its held seat on the item, nil if it has none.
-func (c *Core) mayPass(p *catalog.Project, item *catalog.Item, d *Decision, own *seat) bool {
+// mayPass says whether a check-in can have the seats that an item has room for, or has to leave them to waiters.
+func (c *Core) mayPass(p *catalog.Project, item *catalog.Item, d *Decision, n *need) bool {
 	q := c.queues.of(item.Ordinal)
 	if q == nil || q.empty() {
 		return true
 	}
-	needed := seatsAsked(item, d.Request.CheckIn.Instances)
-	if renewable(own) != nil {
-		needed = quota.Above(needed, uint64(own.weight()))
-	}
+	needed := n.lacking()
 	if needed == 0 {
 		return true
 	}
@@ -47,17 +43,22 @@ func (c *Core) seatsLeft(q *queue, item *catalog.Item, p *catalog.Project) uint6
 	return s.Left()
 }
 
+// lacking is how many seats a check-in needs beyond those that its client can renew.
+func (n *need) lacking() uint64 {
+	if renewable(n.own) == nil {
+		return n.seats
+	}
+	return quota.Above(n.seats, uint64(n.own.weight()))
+}
+
 // needs is how many seats of an item a waiter lacks.
 func (c *Core) needs(w *waiter, item *catalog.Item) uint64 {
-	asked := seatsAsked(item, uint32(w.seats))
-	if !w.holdsSeat {
-		return asked
+	var seats clientSeats
+	if w.holdsSeat {
+		seats = c.clientSeats(&w.uuid)
 	}
-	seats := c.clientSeats(&w.uuid)
-	if _, own := seats.held(item.Ordinal); renewable(own) != nil {
-		return quota.Above(asked, uint64(own.weight()))
-	}
-	return asked
+	n := c.needOf(&seats, item, &w.asks)
+	return n.lacking()
 }
 
 // offerSeats divides the free seats among the waiters. One that needs more instances than are free keeps those, so that

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"bytes"
 	"slices"
 
 	"muster/engine/catalog"
@@ -58,12 +59,15 @@ func (c *Core) noteUseOf(w *waiter, d *Decision, p *catalog.Project) {
 	w.mixedUses = w.mixedUses || w.use != 0 && (w.use != use || w.machine != d.Request.UserMachine)
 	w.machine = d.Request.UserMachine
 	w.project, w.use, w.catalog, w.lastAsked = d.Project, use, c.catalog, c.now
-	w.permitting, w.seats, w.holdsSeat = w.permitting[:0], 1, false
+	w.permitting, w.holdsSeat = w.permitting[:0], false
+	w.asks = protocol.CheckIn{Instances: d.Request.CheckIn.Instances}
+	for _, module := range d.Request.CheckIn.Modules {
+		w.asks.Modules = append(w.asks.Modules, bytes.Clone(module))
+	}
 	for _, item := range p.Items {
 		if at, _ := p.Permits(item, d.Request.CheckIn, d.Client, c.now); at >= catalog.StageValidity {
 			_, own := seats.held(item.Ordinal)
 			w.permitting, w.holdsSeat = append(w.permitting, item), w.holdsSeat || own != nil
-			w.seats = max(w.seats, seatsAsked(item, d.Request.CheckIn.Instances))
 		}
 	}
 }
@@ -92,19 +96,31 @@ func (c *Core) leaveQueue(w *waiter, q *queue) {
 	c.countLeft(q.item, 1, seconds)
 }
 
-// dequeue ends the wait of a client that has got a seat. One that renews fewer instances than it waits for stays.
-func (c *Core) dequeue(d *Decision, m match) {
+// dequeue ends the wait of a client that gets a seat, unless it waits for more than this grant.
+func (c *Core) dequeue(d *Decision, m *match) {
 	if len(c.queues.list) == 0 {
 		return
 	}
 	w := c.queues.waiter(d.Request.UUID, append(m.full, m.item)...)
-	if w != nil && !(m.holds && seatsAsked(m.item, d.Request.CheckIn.Instances) < seatsAsked(m.item, uint32(w.seats))) {
+	switch {
+	case w == nil:
+	case w.wantsMoreThan(d.Request.CheckIn, m):
+		w.holdsSeat = true
+	default:
 		c.takeOffer(w, d.Project, m.item)
 		c.countWaited(w, m.item.Ordinal, c.now)
 		for len(w.queues) > 0 {
 			c.leaveQueue(w, w.queues[len(w.queues)-1])
 		}
 	}
+}
+
+// wantsMoreThan says whether a waiter asks for another module of a token pool, or for more instances than it renews.
+func (w *waiter) wantsMoreThan(in *protocol.CheckIn, m *match) bool {
+	if m.item.IsTokenPool() {
+		return m.item.ModuleIndex(in) != m.item.ModuleIndex(&w.asks)
+	}
+	return m.holds && m.need.seats < seatsAsked(m.item, w.asks.Instances)
 }
 
 // countLeft counts waiters that have left a queue, after so many seconds together.
@@ -160,14 +176,14 @@ func (c *Core) wait(d *Decision) {
 // item or a period begins, or a budget is spent.
 func (c *Core) staysQueued(w *waiter) bool {
 	p, seats, full := c.catalog.ProjectAt(w.project), c.clientSeats(&w.uuid), 0
-	d := Decision{Request: protocol.Request{UUID: w.uuid, CheckIn: &protocol.CheckIn{Instances: uint32(w.seats)}}}
+	d := Decision{Request: protocol.Request{UUID: w.uuid, CheckIn: &w.asks}}
 	d.Request.UserMachine = w.machine
 	for _, item := range w.permitting {
 		if item.Validity(c.now) != protocol.OK || !p.HasRequirement(item, c.now) {
 			continue
 		}
-		_, own := seats.held(item.Ordinal)
-		room, why := c.roomFor(&d, p, item, own, 0)
+		n := c.needOf(&seats, item, &w.asks)
+		room, why := c.roomFor(&d, p, item, &n, 0)
 		queued := c.queues.waiter(w.uuid, item) == w
 		if room != roomNone || queued != why.queues(item) {
 			return false
@@ -194,19 +210,25 @@ func (c *Core) QueueLength(item uint32) uint64 { return c.counters.value(queueKe
 type Waiter struct {
 	UUID         [16]byte
 	Project      uint32 // ordinal
-	Seats        uint64
-	Since, Until int64 // unix seconds: when it came, and when it will give up
+	Seats        uint64 // that it asks for; of a token pool, the cost of its module
+	Module       string // of a token pool
+	Since, Until int64  // unix seconds: when it came, and when it will give up
 }
 
 // Waiters are the first devices in an item's queue. Only the node that leads knows them.
 func (c *Core) Waiters(item uint32, limit int) (list []Waiter) {
 	c.MustLead()
-	q := c.queues.of(item)
+	q, it := c.queues.of(item), c.catalog.ItemAt(item)
 	if q == nil {
 		return nil
 	}
 	for _, w := range q.waiters[:min(limit, len(q.waiters))] {
-		list = append(list, Waiter{w.uuid, w.project, w.seats, w.since, w.deadline})
+		shown := Waiter{UUID: w.uuid, Project: w.project, Since: w.since, Until: w.deadline}
+		shown.Seats = seatsAsked(it, w.asks.Instances)
+		if i := it.ModuleIndex(&w.asks); it.IsTokenPool() && i >= 0 {
+			shown.Seats, shown.Module = uint64(it.Tokens[i].Tokens), it.Tokens[i].Module
+		}
+		list = append(list, shown)
 	}
 	return list
 }

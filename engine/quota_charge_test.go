@@ -150,9 +150,11 @@ func TestInstancesWorkedExample(t *testing.T) { // [INST-1] [INST-2] [INST-3]
 		t.Fatalf("strict, the first: %v", a.Code)
 	}
 	servers[1].refused(ask(1), protocol.LimitExceeded) // one device holds 10 of 10
-	if a := servers[0].checkIn(ask(4)); a.Kind != protocol.KindGranted {
-		t.Errorf("asking for fewer: %v", a.Code)
-	}
+	b.tick(protocol.SlotSeconds * time.Second)
+	fewer := servers[0].grantOf(servers[0].granted(ask(4)))
+	equal(t, "the instances of the smaller grant", fewer.Instances, 4)
+	servers[1].refused(ask(6), protocol.LimitExceeded) // the grant for 10 lasts [INST-4]
+	b.tick(time.Unix(fewer.ActiveUntil-protocol.SlotSeconds, 0).Sub(b.now))
 	if a := servers[1].checkIn(ask(6)); a.Kind != protocol.KindGranted {
 		t.Errorf("six of the six left: %v", a.Code)
 	}

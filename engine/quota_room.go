@@ -189,11 +189,10 @@ func (c *Core) shortageOf(item *catalog.Item, s quota.Stock, asked uint64) short
 
 // roomFor is room for one check-in: its stream may have a credit, and waiters or loans may have the seats. A borrowed
 // seat stays the device's, whatever happens to the quota.
-func (c *Core) roomFor(d *Decision, p *catalog.Project, item *catalog.Item, own *seat, stream uint32) (room, shortage) {
-	in := d.Request.CheckIn
-	asked, lent := seatsAsked(item, in.Instances), c.loanOf(&d.Request.UUID, item.Ordinal)
-	grows := !own.covers(asked)
-	room, why := c.room(p, item, &d.Request.UUID, in.Instances, own)
+func (c *Core) roomFor(d *Decision, p *catalog.Project, item *catalog.Item, n *need, stream uint32) (room, shortage) {
+	in, own, lent := d.Request.CheckIn, n.own, n.lent
+	grows := !own.covers(n.seats)
+	room, why := c.room(p, item, &d.Request.UUID, uint32(n.seats), own)
 	switch credit := c.creditLeft(stream, item); {
 	case c.tooManyMachines(&d.Request, item):
 		return roomNone, shortage{code: protocol.TooManyMachines}
@@ -207,12 +206,12 @@ func (c *Core) roomFor(d *Decision, p *catalog.Project, item *catalog.Item, own 
 		return roomFree, shortage{}
 	case room == roomNone:
 		return room, why
-	case !c.mayPass(p, item, d, own):
+	case !c.mayPass(p, item, d, n):
 		return roomNone, shortage{code: protocol.LimitExceeded, cause: protocol.CauseWaiters}
-	case own != nil && lent == loan{} && in.BorrowUntil == 0 && c.yieldsSeat(p, item, d.Request.UUID):
+	case own != nil && in.BorrowUntil == 0 && c.yieldsSeat(p, item, d.Request.UUID):
 		return roomNone, shortage{protocol.LimitExceeded, protocol.CauseIdle, uint64(p.IdleSeconds / 60)}
 	case in.BorrowUntil != 0 || lent.until() != 0 && grows:
-		return c.roomToLend(d, p, item, room)
+		return c.roomToLend(d, p, item, n.seats, room)
 	}
 	return room, why
 }
@@ -230,8 +229,7 @@ func lendingLimit(item *catalog.Item) uint64 {
 }
 
 // roomToLend narrows the room of an ordinary check-in to that of a loan.
-func (c *Core) roomToLend(d *Decision, p *catalog.Project, item *catalog.Item, ordinary room) (room, shortage) {
-	asked := seatsAsked(item, d.Request.CheckIn.Instances)
+func (c *Core) roomToLend(d *Decision, p *catalog.Project, item *catalog.Item, asked uint64, ordinary room) (room, shortage) {
 	if why := c.lendable(item, p, &d.Request.UUID, asked, lendingLimit(item), c.second); why.code != protocol.OK {
 		return roomNone, why
 	}
@@ -263,10 +261,10 @@ func (c *Core) lendable(item *catalog.Item, p *catalog.Project, uuid *[16]byte, 
 // hasLicenseSeat says whether a device can have a device license until a second. These get nothing of the tolerance,
 // and one is extended only if the quota has room in the added time [ALONE-4].
 func (c *Core) hasLicenseSeat(d *Decision, p *catalog.Project, item *catalog.Item, until uint32) bool {
-	uuid, instances := &d.Request.UUID, d.Request.CheckIn.Instances
-	seats, asked := c.clientSeats(uuid), seatsAsked(item, instances)
-	_, own := seats.held(item.Ordinal)
-	if room, _ := c.room(p, item, uuid, instances, own); room != roomFree || !c.mayPass(p, item, d, own) {
+	uuid := &d.Request.UUID
+	n := c.needOf(new(c.clientSeats(uuid)), item, d.Request.CheckIn)
+	asked, own := n.seats, n.own
+	if room, _ := c.room(p, item, uuid, uint32(asked), own); room != roomFree || !c.mayPass(p, item, d, &n) {
 		return false
 	}
 	switch licensed := c.loanOf(uuid, item.Ordinal).licensed; {

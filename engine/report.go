@@ -33,7 +33,7 @@ func (c *Core) report(d *Decision) {
 		return
 	}
 	freed := st.flags&(seatFreed|seatDismissed) != 0 && c.isFreed(st)
-	released := st.flags&seatEnded != 0 && c.mayMissRelease(row, st.item)
+	released := st.flags&seatEnded != 0 && c.mayMissRelease(row, st.item) || d.module != 0 && c.missedEnd(d, row)
 	blocked := row.flags&(flagBlocked|flagSecondary) != 0 && c.blocked(d)
 	project := uint32(st.project)
 	item, uses := c.countReport(d, at, st)
@@ -67,8 +67,7 @@ func (c *Core) report(d *Decision) {
 // mayMissRelease says whether a client has given its seat on an item back, through any project, and has another stream
 // that may have done so [SOLD-6].
 func (c *Core) mayMissRelease(row *deviceRow, item uint32) bool {
-	onlyStream := row.flags&flagSecondary == 0 && row.nextStream == 0
-	if i := c.catalog.ItemAt(item); onlyStream || i == nil || !i.TakesSeats() {
+	if i := c.catalog.ItemAt(item); row.isOnlyStream() || i == nil || !i.TakesSeats() {
 		return false
 	}
 	seats := c.clientSeats(&row.uuid)
@@ -76,6 +75,8 @@ func (c *Core) mayMissRelease(row *deviceRow, item uint32) bool {
 	_, released := seats.find(func(st *seat) bool { return st.item == item && st.flags&seatReleased != 0 })
 	return held == nil && released != nil
 }
+
+func (d *deviceRow) isOnlyStream() bool { return d.flags&flagSecondary == 0 && d.nextStream == 0 }
 
 // mayBeUsedUp spares most reports the work of tellUsedUp. uses are all that were counted of the item.
 func (c *Core) mayBeUsedUp(item *catalog.Item, project uint32, uses uint64) bool {

@@ -51,7 +51,7 @@ type seat struct {
 	days        uint32 // bit n: a report counted on the day lastDay - n
 	lastDay     uint16 // newest day a report counted
 	project     uint16 // ordinal
-	detail      uint16 // instances of concurrent-instance; with seatSingle see there
+	detail      uint16 // instances or tokens of concurrent-instance; with seatSingle see there
 	flags       uint16
 }
 
@@ -104,6 +104,14 @@ type seatRow struct {
 }
 
 const seatsPerRow = 3
+
+// holdRow has holds of one client, see hold.go. It belongs to the client's primary row for good.
+type holdRow struct {
+	owner uint32 // primary device row
+	holds [holdsPerRow]hold
+}
+
+const holdsPerRow = 5
 
 // counterRow counts for one key; what each value means depends on the key's span.
 type counterRow struct {
@@ -257,6 +265,7 @@ type shortageRow struct {
 var (
 	_ = [1]struct{}{}[unsafe.Sizeof(deviceRow{})-table.RowBytes]
 	_ = [1]struct{}{}[unsafe.Sizeof(seatRow{})-table.RowBytes]
+	_ = [1]struct{}{}[unsafe.Sizeof(holdRow{})-table.RowBytes]
 	_ = [1]struct{}{}[unsafe.Sizeof(counterRow{})-table.RowBytes]
 	_ = [1]struct{}{}[unsafe.Sizeof(metaRow{})-table.RowBytes]
 	_ = [1]struct{}{}[unsafe.Sizeof(slotRow{})-table.RowBytes]

@@ -23,6 +23,9 @@ const (
 	// Those that ended more than 30 days ago make room; a check-in that would need
 	// one more is answered busy.
 	SeatsMax = 64
+	// HoldsMax bounds the modules of token pools and the numbers of instances for which one client UUID has grants. A
+	// check-in that would need one more is answered busy.
+	HoldsMax = 256
 	// CounterRowsMax is the default of [Config.CountersMax], 1 GiB. Notes for others that were left come on top:
 	// 64 bytes for each device that reports in the 30 days afterwards.
 	CounterRowsMax = 1 << 24

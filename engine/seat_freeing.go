@@ -138,6 +138,7 @@ func (c *Core) errFreeCap(item *catalog.Item) error {
 func (c *Core) endSeat(uuid [16]byte, at place) {
 	c.endLoan(at)
 	c.flagFreed(uuid, c.seatAt(at).item, nil)
+	c.endHolds(new(c.clientSeats(&uuid)), c.seatAt(at).item, holdFreed)
 }
 
 // dismiss frees a seat that stays taken until its grant ends.
@@ -188,9 +189,12 @@ func (c *Core) freedGrants(uuid *[16]byte) (list []protocol.EndedGrant) {
 		if _, held := seats.held(st.item); renewable(held) == nil {
 			list = append(list, protocol.EndedGrant{Item: st.item, Revision: protocol.EveryRevision})
 		}
-		return len(list) < protocol.MaxEndedGrants
+		return true
 	})
-	return list
+	if seats.known {
+		list = append(c.freedModules(&seats), list...)
+	}
+	return list[:min(len(list), protocol.MaxEndedGrants)]
 }
 
 // freeDays is the time over which seats that are free early are capped, in days of UTC [DEV-4].

@@ -32,7 +32,7 @@ type watchedSeat struct {
 }
 
 // watchIdle notes a granted check-in.
-func (c *Core) watchIdle(p *catalog.Project, m match, uuid [16]byte) {
+func (c *Core) watchIdle(p *catalog.Project, m *match, uuid [16]byte) {
 	w, key := &c.idle, seatKey{uuid, m.item.Ordinal}
 	if !m.item.ChargeWay.BySlot() {
 		return
@@ -131,7 +131,7 @@ func (c *Core) yieldsSeat(p *catalog.Project, item *catalog.Item, uuid [16]byte)
 		return false
 	}
 	c.offerSeats()
-	return c.seatsLeft(q, item, p) == 0 && c.wantsMore(q, item, uuid)
+	return c.loanOf(&uuid, item.Ordinal) == loan{} && c.seatsLeft(q, item, p) == 0 && c.wantsMore(q, item, uuid)
 }
 
 // usedSince says whether a client has reported use of an item for a slot or a later one.
@@ -154,7 +154,10 @@ func (c *Core) wantsMore(q *queue, item *catalog.Item, uuid [16]byte) bool {
 		}
 	}
 	for _, w := range q.waiters {
-		if needed += c.needs(w, item); needed > coming {
+		if w.uuid != uuid { // it may wait for another module
+			needed += c.needs(w, item)
+		}
+		if needed > coming {
 			return true
 		}
 	}

@@ -84,6 +84,7 @@ func (c *Core) givesWay(next successor, v vacancy) (place, bool) {
 	if held == nil || c.loans.at(at) != (loan{}) {
 		return 0, false
 	}
-	helps := c.stock(next.item, next.project, held).Within(next.limit).Has(seatsAsked(next.item, next.CheckIn.Instances))
+	asked := c.needOf(new(clientSeats), next.item, next.CheckIn).seats
+	helps := c.stock(next.item, next.project, held).Within(next.limit).Has(asked)
 	return at, helps && (v.waived || c.mayFreeEarly(next.item))
 }

@@ -111,7 +111,7 @@ func (c *Core) machineUntil(r *protocol.Request, seats *clientSeats, item uint32
 }
 
 // takeUserSeat is takeSeat for a user.
-func (c *Core) takeUserSeat(d *Decision, p *catalog.Project, m match, proven bool) (st seat, new scope) {
+func (c *Core) takeUserSeat(d *Decision, p *catalog.Project, m *match, proven bool) (st seat, new scope) {
 	seats := c.clientSeats(&d.Request.UUID)
 	list := c.userMachines(&seats) // before a seat that has ended is held again
 	st, new = c.takeSeat(d, p, m, proven)

@@ -89,8 +89,8 @@ func (c *Core) vacate(item *catalog.Item, at place, v vacancy) {
 }
 
 // noteReturn comes before a client gets a seat that it does not hold.
-func (c *Core) noteReturn(d *Decision, item *catalog.Item) {
-	uuid := d.Request.UUID
+func (c *Core) noteReturn(d *Decision, m *match) {
+	uuid, item := d.Request.UUID, m.item
 	if !bytes.Contains(c.Object(vacanciesKey(item)), uuid[:]) { // spares other clients the decoding
 		return
 	}
@@ -100,7 +100,7 @@ func (c *Core) noteReturn(d *Decision, item *catalog.Item) {
 		c.forgetVacancy(item, uuid)
 		return
 	}
-	if list[i].counted {
+	if list[i].counted && !c.leavesGrantsBehind(new(c.clientSeats(&uuid)), &m.need.wanted) {
 		c.count(freedKey(item.Ordinal, list[i].day()), 0, math.MaxUint64) // one less
 	}
 	list[i].counted, list[i].retaken = false, true

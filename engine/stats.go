@@ -31,7 +31,7 @@ func (c *Core) Series(s Scope, m Measure, g Grain, first, last uint32) []Series 
 }
 
 // SeriesQuery reads a measure in steps, so that decisions go on between them. A
-// grain's intervals are numbered by [Grain.At]. Uses are split by module and
+// grain's intervals are numbered by [Grain.At]. Uses and Tokens are split by module and
 // Denials by code, the other measures are one series. Devices and NewDevices are
 // days only, and need a project or an item, like Concurrency; grains that are not
 // kept are empty.
@@ -94,8 +94,10 @@ func (q *SeriesQuery) Step(c *Core) (done bool) {
 
 // summed says whether a measure is counted for projects, items and modules apart.
 func (m Measure) summed() bool {
-	return m == Uses || m == Authorizations || m.byCode() || m == Rejected || m == NotReported
+	return m == Uses || m == Authorizations || m.byCode() || m == Rejected || m == NotReported || m == Tokens
 }
+
+func (m Measure) byModule() bool { return m == Uses || m == Tokens }
 
 func (m Measure) byCode() bool { return m == Denials || m == ItemDenials }
 
@@ -110,14 +112,14 @@ func (m Measure) In(s Scope) Measure {
 // line finds the series that a key's module or code adds to.
 func (q *SeriesQuery) line(module uint16) []uint64 {
 	for i := range q.Lines {
-		if q.Lines[i].Module == module && q.measure == Uses || uint16(q.Lines[i].Code) == module && q.measure.byCode() ||
-			q.measure != Uses && !q.measure.byCode() {
+		if q.Lines[i].Module == module && q.measure.byModule() || uint16(q.Lines[i].Code) == module && q.measure.byCode() ||
+			!q.measure.byModule() && !q.measure.byCode() {
 			return q.Lines[i].Values
 		}
 	}
 	line := Series{Values: make([]uint64, q.last-q.first+1)}
 	switch q.measure {
-	case Uses:
+	case Uses, Tokens:
 		line.Module = module
 	case Denials, ItemDenials:
 		line.Code = Code(module)
@@ -161,6 +163,8 @@ func (c *counters) counts(k counterKey, m Measure) bool {
 		return k.span == spanDenials
 	case ItemDenials:
 		return k.span == spanItemDenials
+	case Tokens:
+		return k.span == spanTotal && k.project == 0 && k.module != 0
 	}
 	return k.span == spanTotal && k.project != 0 && k.item != 0 && (m == Uses || k.module == 0)
 }

@@ -38,13 +38,14 @@ func (c *Core) raisePeaks(item *catalog.Item, project uint32) {
 	note(&sh.peak, project, sh.held)
 }
 
-// passSeats lets the time pass for seats, and begins the peaks of a new hour.
+// passSeats lets the time pass for seats and their holds, and begins the peaks of a new hour.
 func (c *Core) passSeats() {
 	h, hour := &c.shares, Hour.At(c.now)
 	if hour != h.hour {
 		c.openPeaks(len(h.unopened)) // none, unless the clock has jumped
 	}
 	h.pass()
+	c.passHolds()
 	if hour != h.hour {
 		h.hour, h.unopened = hour, h.all
 	}

@@ -45,7 +45,7 @@ func (s *seriesScan) step(c *Core, q *SeriesQuery) (done bool) {
 
 func (q *SeriesQuery) covers(k counterKey) bool {
 	return q.scope.Includes(k.project, k.item) &&
-		(q.measure == Denials || k.project != 0 && k.item != 0) && (q.Items == nil || q.Items(k.item))
+		(q.measure == Denials || q.measure == Tokens || k.project != 0 && k.item != 0) && (q.Items == nil || q.Items(k.item))
 }
 
 func (q *SeriesQuery) addRow(r *counterRow) {

@@ -141,7 +141,8 @@ func (c *Core) appendRevised(list []protocol.EndedGrant, d *Decision, p *catalog
 		}
 		at, _ := p.Permits(item, d.Request.CheckIn, d.Client, c.now)
 		if at < catalog.StageBorrow && at != catalog.StageNetwork {
-			list = append(list, protocol.EndedGrant{Item: st.item, Revision: item.License.File.Revision})
+			number := c.grantItemFor(&seats, st.item, d.Request.CheckIn)
+			list = append(list, protocol.EndedGrant{Item: number, Revision: item.License.File.Revision})
 		}
 		return true
 	})

@@ -11,8 +11,8 @@ import (
 // The newest formats of the data directory. A newer one is refused before anything in the directory is read. Whatever a
 // released muster would refuse or misread gets a new number, so that the older program reports a newer format.
 const (
-	formatSingle     = 12
-	formatReplicated = 14
+	formatSingle     = 17
+	formatReplicated = 18
 )
 
 // replicatedIn has all formats, and says whether the journal of each holds the log of a cluster's node. The numbers'
@@ -21,7 +21,8 @@ var replicatedIn = map[int]bool{
 	1: false, 2: true, // the state is one store
 	4: false, 7: true, // the state has [Generations]
 	8: false, 11: true, // it may hold loans, device licenses and the terms of 0.3.0
-	formatSingle: false, formatReplicated: true, // it may hold packed rows of slots, refusals and use by device
+	12: false, 14: true, // it may hold packed rows of slots, refusals and use by device
+	formatSingle: false, formatReplicated: true, // it may hold token pools, and the holds of seats
 }
 
 // errNewer ends the error about a directory of a newer format.

@@ -188,6 +188,7 @@ type Usage struct {
 	WaitsGivenUp   atomic.Uint64 // that left it without a seat
 	WaitSeconds    atomic.Uint64 // that all have waited who left it
 	shares         sync.Map      // *ShareUsage by project ordinal
+	modules        sync.Map      // tokens that are held, as *atomic.Uint64 by module ordinal [MOD-3]
 	_              [64]byte
 }
 

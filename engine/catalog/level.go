@@ -11,6 +11,8 @@ type Level uint8
 const (
 	// OldestLevel is that of release 1.3. Nodes below it are refused.
 	OldestLevel Level = iota + 8
+	// LevelHolds has the holds of seats, and the terms Tokens and Undated.
+	LevelHolds
 
 	levelsEnd
 )

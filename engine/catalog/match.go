@@ -42,6 +42,9 @@ func (p *Project) Permits(i *Item, in *protocol.CheckIn, client netip.Addr, now 
 	if at, code := i.permits(in); code != protocol.OK {
 		return at, code
 	}
+	if p.leavesToBase(i, in) {
+		return StageModules, protocol.NothingFits
+	}
 	if !i.CoversRelease(in.Released) {
 		return StageUpdates, protocol.UpdatesEnded
 	}
@@ -85,6 +88,9 @@ func (i *Item) complete(in protocol.CheckIn) *protocol.CheckIn {
 	if in.Version == 0 && len(i.Versions) > 0 {
 		in.Version = uint32(i.Versions[0])
 	}
+	if in.Released == 0 && i.UndatedRefused {
+		in.Released = 1
+	}
 	if len(i.registrable) > 0 {
 		fill(&in.Validation, i.registrable[0])
 	}
@@ -104,7 +110,7 @@ func (i *Item) permits(in *protocol.CheckIn) (Stage, protocol.Code) {
 		return StageDeployment, protocol.DeploymentMismatch
 	case in.ChargeWay != 0 && i.ChargeWay != license.ChargeWay(in.ChargeWay):
 		return StageChargeWay, protocol.ChargeWayMismatch
-	case !i.hasModules(in.Modules):
+	case !i.hasModules(in):
 		return StageModules, protocol.NothingFits
 	}
 	if i.ChargeWay == license.Domain && !i.licensesDomain(string(in.Domain())) {
@@ -155,19 +161,6 @@ func (i *Item) Validity(now int64) protocol.Code {
 		return protocol.Expired
 	}
 	return protocol.OK
-}
-
-// hasModules: an item that names no modules has them all.
-func (i *Item) hasModules(wanted [][]byte) bool {
-	if len(i.Modules) == 0 {
-		return true
-	}
-	for _, m := range wanted {
-		if !slices.ContainsFunc(i.Modules, func(name string) bool { return name == string(m) }) {
-			return false
-		}
-	}
-	return true
 }
 
 // registrable reduces a host name to the domain that is licensed as one: the

@@ -12,12 +12,17 @@ func (c *Catalog) Pool(i *Item) []*Item {
 	}
 	var pool []*Item
 	for _, other := range c.ProjectAt(projects[0]).Items {
-		if other.Ordinal == i.Ordinal || other.ChargeWay == i.ChargeWay && other.Covers(i) && i.Covers(other) &&
+		if other.Ordinal == i.Ordinal || other.countsLike(i) && other.Covers(i) && i.Covers(other) &&
 			slices.Equal(c.ItemProjects(other), projects) {
 			pool = append(pool, other)
 		}
 	}
 	return pool
+}
+
+// countsLike reports whether the quotas of two items have the same unit.
+func (i *Item) countsLike(other *Item) bool {
+	return i.ChargeWay == other.ChargeWay && i.IsTokenPool() == other.IsTokenPool()
 }
 
 // Covers reports whether the item permits every product, version, module and network that another one permits.

@@ -77,7 +77,7 @@ func (s *Succession) canReplace(other, i *Item, projects []*Project) bool {
 		_, found := slices.BinarySearch(s.catalog.ItemProjects(other), p.Ordinal)
 		return !found
 	}
-	return other.ChargeWay == i.ChargeWay && other.Covers(i) && other.Borrow >= i.Borrow &&
+	return other.countsLike(i) && other.Covers(i) && other.Borrow >= i.Borrow && (i.UndatedRefused || !other.UndatedRefused) &&
 		noStricter(other.UpdatesUntil, i.UpdatesUntil) && noStricter(other.MachinesPerUser, i.MachinesPerUser) &&
 		!slices.ContainsFunc(projects, lacksOther)
 }

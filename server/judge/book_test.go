@@ -17,6 +17,8 @@ type item struct {
 	seats     map[*device]*seat
 	freed     map[*device]int64 // when the operator freed the seat; earlier grants may work on [DEV-4]
 
+	converted bool // a revision has added or removed the term Tokens
+
 	revised bool // in a term that changes how uses are limited
 	vague   bool // uses were disputed, or can't be dated: only the agreement of the numbers is judged
 	made    int  // uses that programs were allowed
@@ -29,8 +31,7 @@ type item struct {
 // seat is one that a device may still hold.
 type seat struct {
 	project     string
-	weight      int
-	latest      int // weight of the newest grant: a device has one number of instances [INST-1]
+	parts       parts
 	until, lent time.Time
 	taken, used time.Time
 	leftBehind  bool                 // another stream may have its loan from the former project
@@ -74,10 +75,14 @@ func (it *item) name() string { return "1001/" + it.id }
 
 // seatLimit is unbounded while a concurrent item has overuse left.
 func (it *item) seatLimit() int {
-	if it.is(concurrent) && it.overuse < number(cmp.Or(it.terms["OveruseBudget"], "1000")) {
+	if it.is(concurrent) && !it.isStrict() {
 		return math.MaxInt32
 	}
 	return it.limit()
+}
+
+func (it *item) isStrict() bool {
+	return it.overuse >= number(cmp.Or(it.terms["OveruseBudget"], "1000"))
 }
 
 // left is how much more a project can have beside a use, under a limit.
@@ -94,8 +99,8 @@ func (it *item) left(project string, u use, limit int) int {
 func (it *item) most(without *device) use {
 	u := use{}
 	for d, s := range it.seats {
-		if d != without && s.until.After(time.Now()) {
-			u[s.project] += s.weight
+		if d != without {
+			u[s.project] += it.mayHold(d)
 		}
 	}
 	from, to, _ := it.period()
@@ -114,7 +119,7 @@ func (it *item) most(without *device) use {
 
 // least is a lower bound of the use, without the seat of one device.
 func (it *item) least(without *device) use {
-	u := it.working(without, func(*program) bool { return true })
+	u := it.working(without, anyProgramCounts)
 	from, to, _ := it.period()
 	for _, r := range it.reports {
 		if r.counts(from, to) && !r.earlierCredits && !it.vague {
@@ -141,32 +146,30 @@ func (it *item) lent(without *device) use { return it.working(without, (*program
 func (it *item) working(without *device, counts func(*program) bool) use {
 	u := use{}
 	for d, s := range it.seats {
-		weight := 0
-		for _, p := range d.programs {
-			if d != without && p.worksOn(it) && !p.ending && p.grant.Issued > it.freed[d] && counts(p) {
-				weight = max(weight, it.weight(p.grant.Instances))
-			}
+		if d != without {
+			u[s.project] += it.workingParts(d, counts).weight()
 		}
-		u[s.project] += min(weight, s.latest)
 	}
 	return u
 }
 
 // mayHold is the weight of the seat that a device may have.
 func (it *item) mayHold(d *device) int {
-	if s := it.seats[d]; s != nil && s.until.After(time.Now()) {
-		return s.weight
+	switch s := it.seats[d]; {
+	case s == nil || !s.until.After(time.Now()):
+		return 0
+	case it.terms["ChargeWay"] == "concurrent-instance":
+		return s.parts.weight()
 	}
-	return 0
+	return 1
 }
 
 // hold notes that a device has got a seat, or has used it.
-func (it *item) hold(d *device, weight int, until time.Time) *seat {
+func (it *item) hold(d *device, until time.Time) *seat {
 	if it.mayHold(d) == 0 {
-		it.seats[d] = &seat{project: d.project, taken: time.Now()}
+		it.seats[d] = &seat{project: d.project, taken: time.Now(), parts: parts{}}
 	}
 	s := it.seats[d]
-	s.weight, s.latest = max(s.weight, weight), cmp.Or(weight, s.latest)
 	s.until = later(later(s.until, until), time.Now().Add(activeDays[it.terms["ChargeWay"]]*day))
 	return s
 }

@@ -59,11 +59,18 @@ func (w *world) holder(it *item, d *device) *program {
 	}
 	for _, p := range d.programs {
 		works := p.worksOn(it) && p.grant.Issued > it.freed[d] && !p.waits && !it.mayLackMachine(p)
-		if works && it.weight(p.use.Instances) == it.mayHold(d) && it.mayHold(d) == it.seats[d].latest {
+		known := it.workingParts(d, anyProgramCounts).weight() == it.mayHold(d)
+		if works && known && it.mostWith(d, p.use) == it.mayHold(d) && it.keepsWeight(p) {
 			return p
 		}
 	}
 	return nil
+}
+
+// keepsWeight says whether a program's renewal asks for what its grant has.
+func (it *item) keepsWeight(p *program) bool {
+	name, weight := it.partFor(p.use)
+	return name == partOf(p.grant) && weight == it.seats[p.device].parts[name].weight
 }
 
 // renewHolders lets each holder of an item check in. Only a lack of seats counts as a refusal.

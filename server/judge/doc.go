@@ -1,5 +1,5 @@
-// Package judge tests the promises that hold under every license, [SOLD-1] to [SOLD-6], [SEAT-1] to [SEAT-4] and
-// [SEAT-6], from the outside.
+// Package judge tests the promises that hold under every license, [SOLD-1] to [SOLD-6], [SEAT-1] to [SEAT-4],
+// [SEAT-6], [MOD-1] to [MOD-3], [INST-4] and [APP-11], from the outside.
 //
 // The model of package sim repeats the engine's rules, so it agrees with a wrong rule. The judge knows only what was
 // sold and what applications did. From that it computes the least and the most that can be in use. A grant is wrong
@@ -24,8 +24,9 @@
 //	revise a Quota=40 Every=           the next revision; an empty value removes a term
 //
 // The table in events_test.go has all events. Devices d1 to d3 are in project P, d4 and d5 in Q, and both projects have
-// all items. The programs cad and job ask for the same use; viewer is a later version with another module. u1 to u3
-// are the machines of one user in project P; u0 names that user for the operator. The event move changes the project.
+// all items. The programs cad and job ask for the same use; viewer is a later version with another module; base
+// asks for no module, and states no day of release. u1 to u3 are the machines of one user in project P; u0 names that
+// user for the operator. The event move changes the project.
 //
 // # Lives of buyers
 //

@@ -1,8 +1,8 @@
 package judge
 
 import (
-	"maps"
 	"math/rand/v2"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -19,7 +19,7 @@ type event struct {
 
 const (
 	anyDevice  = "d1|d1|d2|d3|d4|d5"
-	anyProgram = anyDevice + "|u1|u2|u3 cad|cad|cad|job|viewer"
+	anyProgram = anyDevice + "|u1|u2|u3 cad|cad|cad|job|viewer|viewer|base|base"
 )
 
 // events is set in init, since some events consist of others.
@@ -55,7 +55,9 @@ var allEvents = []event{
 	{"outage", 1, anyProgram + " 3s|45s|90s|135s|3m|225s|270s", running((*world).outage)},
 	{"block", 1, "d3|d5", (*world).block},
 	{"reject", 2, anyDevice, (*world).reject},
-	{"restart", 1, "", (*world).restartServer},
+	{"restart", 1, "", keepingNumbers((*server).restart)},
+	{"failover", 1, "", keepingNumbers((*server).failOver)},
+	{"resend", 1, anyDevice, (*world).resend},
 	{"wrong-clock", 1, "", (*world).wrongClock},
 	{"full-table", 1, "", (*world).fillTable},
 	{"audit", 1, "", (*world).audit},
@@ -86,14 +88,17 @@ func (w *world) eve([]string) bool {
 	return true
 }
 
-func (w *world) restartServer([]string) bool {
-	before := w.usages()
-	w.restart()
-	w.tick()
-	if after := w.usages(); !maps.Equal(before, after) {
-		w.breach("[SOLD-3] a restart changes no number", "%+v became %+v", before, after)
+// keepingNumbers makes an event of the replacement of the server's core.
+func keepingNumbers(replace func(*server)) func(*world, []string) bool {
+	return func(w *world, _ []string) bool {
+		before := w.usages()
+		replace(w.server)
+		w.tick()
+		if after := w.usages(); !reflect.DeepEqual(before, after) {
+			w.breach("[SOLD-3] a restart or failover changes no number", "%+v became %+v", before, after)
+		}
+		return true
 	}
-	return true
 }
 
 // drawing is a scenario that is being drawn.
@@ -110,7 +115,7 @@ const steps = 50
 func draw(seed uint64) (lines []string) {
 	d := drawing{Rand: rand.New(rand.NewPCG(seed, 0)), ways: map[string]string{}}
 	d.ids = []string{"a", "b", "c"}[:pick(d.Rand, []int{1, 2, 2, 3})]
-	family := pick(d.Rand, [][]string{metered, metered, byDevice, floating, concurrent, allWays, allWays})
+	family := pick(d.Rand, [][]string{metered, metered, byDevice, floating, concurrent, concurrent[1:], allWays, allWays})
 	for _, id := range d.ids {
 		d.ways[id] = pick(d.Rand, family)
 		lines = append(lines, d.item(id))

@@ -119,7 +119,7 @@ func TestScenarios(t *testing.T) {
 
 func TestEveryTermIsDrawn(t *testing.T) {
 	for field := range reflect.TypeFor[license.Item]().Fields() {
-		name := strings.TrimSuffix(field.Name, "Bound")
+		name := strings.TrimSuffix(strings.TrimSuffix(field.Name, "Bound"), "Refused")
 		drawn := slices.ContainsFunc(generators, func(g generator) bool { return g.name == name })
 		if !drawn && name != "ID" && name != "ChargeWay" {
 			t.Errorf("the term %s has no generator: add one in terms_test.go", name)

@@ -43,7 +43,7 @@ func (w *world) judgeMove(p *program, it *item, repeated bool) string {
 		}
 		return other(p.project)
 	}
-	others, weight := it.least(p.device), it.weight(p.request.Instances)
+	others, weight := it.least(p.device), it.weightWith(nil, useOfRequest(&p.request))
 	reserved := others[p.project]+weight <= it.reserve[p.project]
 	if !reserved && weight > it.left(p.project, others, it.seatLimit()) {
 		w.breach("[SEAT-6] a move passes no cap or reserve", "%v has moved item %s beside %v", p, it.id, others)

@@ -35,6 +35,7 @@ func (w *world) judgeUse() {
 		if it.is(seats) {
 			w.judgeSeats(it, int(shown.Held))
 			w.judgeFreeCap(it)
+			w.judgeTokens(it, shown)
 		} else if it.is(metered) && !it.vague {
 			w.judgeUses(it, int(shown.Charged))
 		}

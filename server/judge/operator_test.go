@@ -26,6 +26,7 @@ func (w *world) revise(args []string) bool {
 	w.mustCall("POST", "/api/v1/license-files", text, nil)
 	w.revision, w.edited = w.revision+1, time.Now()
 	it.noteTerms()
+	it.converted = it.converted || (before["Tokens"] == "") != (it.terms["Tokens"] == "")
 	for _, name := range []string{"Quota", "Tolerance", "Credit", "Every", "Start", "Expiry"} {
 		it.revised = it.revised || it.terms[name] != before[name]
 	}
@@ -44,6 +45,7 @@ func (w *world) revise(args []string) bool {
 func (w *world) served(it *item) map[string]bool {
 	return map[string]bool{
 		"cad": w.permits(it, useOf("cad")), "viewer": w.permits(it, useOf("viewer")),
+		"base":      w.permits(it, useOf("base")),
 		"borrowing": it.inForce() && it.terms["Borrow"] != "",
 		"its room":  it.inForce() && it.is(metered) && int(w.usages()[it.id].Charged) < it.limit(),
 	}

@@ -26,7 +26,8 @@ type device struct {
 	offline, blocked bool
 	heard            contact
 	programs         []*program
-	borrowers        [5]bool // the versions that have ever borrowed
+	borrowers        map[string]bool // the modules that have ever borrowed
+	resends          bool
 }
 
 func (d *device) forgetLoans() {
@@ -52,8 +53,8 @@ type program struct {
 	answer    protocol.Answer  // to that check-in
 	refusals  int
 	queued    time.Time // when it was last told a position
-	queuedFor uint32    // instances
-	reported  bool      // in the present event
+	queuedFor client.Use
+	reported  bool // in the present event
 	waits     bool
 	waiting   sync.WaitGroup
 	endWait   context.CancelFunc
@@ -76,6 +77,9 @@ func useOf(title string) client.Use {
 	}
 	if strings.HasPrefix(title, "viewer") {
 		use.Version, use.Modules, use.Released = 4, []string{"ocr"}, "2027-03-01"
+	}
+	if strings.HasPrefix(title, "base") {
+		use.Modules, use.Released = nil, ""
 	}
 	return use
 }
@@ -123,6 +127,9 @@ func (w *world) options(p *program) spool.Option {
 				return nil, client.ErrServerBusy
 			}
 			w.observe(p, r, a)
+			if p.resends && (r.Kind == protocol.KindCheckIn || r.Kind == protocol.KindRelease) {
+				w.judgeResend(p, r)
+			}
 			return a, nil
 		}
 	}
@@ -207,7 +214,7 @@ func (w *world) borrow(p *program, length string) bool {
 	g, err := p.app.Borrow(context.Background(), time.Now().Add(duration(length)))
 	p.released = false
 	if err == nil {
-		p.borrowed, p.borrowers[p.use.Version] = g, true
+		p.borrowed, p.borrowers[moduleOf(p.use)] = g, true
 	}
 	return err == nil
 }
@@ -227,36 +234,54 @@ func (w *world) wait(args []string) bool {
 
 func (w *world) release(p *program, _ string) bool {
 	w.askPrograms()
-	before := p.grant
+	before, others := p.grant, p.othersWorking()
 	err := p.app.Release(context.Background())
+	w.judgeOthersGoOn(p, others)
 	if p.app.Grant() != nil {
 		return false
 	}
 	p.grant, p.released = nil, true
 	if err == nil && before != nil && w.permits(w.item(before.ItemID), p.use) { // else a revision has ended the grant
-		w.item(before.ItemID).noteRelease(p)
+		w.item(before.ItemID).noteRelease(p, before)
 	}
-	if p.borrowers[p.use.Version] { // it may have returned the loan for all
+	if p.borrowers[moduleOf(p.use)] { // it may have returned the loan for all
 		p.forgetLoans()
 	}
 	return true
 }
 
 // noteRelease frees a seat in the book if the device has no reason to keep it [SOLD-6].
-func (it *item) noteRelease(p *program) {
+func (it *item) noteRelease(p *program, g *license.Grant) {
 	s := it.seats[p.device]
-	if s == nil || it.terms["FreeCap"] != "" {
+	if s == nil || it.terms["FreeCap"] != "" || it.otherMachines(p) > 0 || it.converted {
 		return
 	}
-	shared := slices.ContainsFunc(p.programs, func(p *program) bool { return p.worksOn(it) }) || it.otherMachines(p) > 0
+	if slices.ContainsFunc(p.programs, func(p *program) bool { return p.worksOn(it) && p.grant.Item == g.Item }) {
+		return
+	}
 	returned := p.borrowed != nil && p.borrowed.ItemID == it.id && time.Now().Unix() < p.borrowed.ActiveUntil
-	if !shared && (returned && !s.leftBehind || !s.lent.After(time.Now())) {
+	isPool, lent := it.terms["Tokens"] != "", s.lent
+	if isPool {
+		lent = s.parts[partOf(g)].lent
+	}
+	if lent.After(time.Now()) && (!returned || s.leftBehind) {
+		return
+	}
+	delete(s.parts, partOf(g))
+	if !isPool || s.parts.weight() == 0 {
 		s.until, s.lent = time.Time{}, time.Time{}
 	}
 }
 
 func (w *world) stop(args []string) bool {
-	w.program(args[0], args[1]).stop()
+	p := w.program(args[0], args[1])
+	before := w.lastingSeats(p.device)
+	p.reported, p.answer = false, protocol.Answer{}
+	p.stop()
+	sentMore := p.reported || p.answer.Kind != 0 // what waited in its directory
+	if after := w.lastingSeats(p.device); !sentMore && !slices.Equal(before, after) {
+		w.breach("[APP-11] a normal end changes no loan, device seat or FreeCap", "%v changed %v to %v", p, before, after)
+	}
 	return true
 }
 

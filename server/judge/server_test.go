@@ -105,16 +105,30 @@ func (s *server) Do(_ context.Context, f func(*engine.Core) error) error {
 func (s *server) tick() { check(s.Do(context.Background(), func(*engine.Core) error { return nil })) }
 
 // restart loses all but the journal.
-func (s *server) restart() {
+func (s *server) restart() { s.replay(len(s.journal)) }
+
+// failOver hands over to a node that has started in the middle of the journal, and has followed since.
+func (s *server) failOver() { s.replay(len(s.journal) / 2) }
+
+func (s *server) replay(loaded int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	chunksUsed = 0
 	s.Core, s.restarted = engine.New(s.config), time.Now()
-	for i, e := range s.journal {
-		check(s.Core.Replay(uint64(i+1), e.time, e.body))
+	apply := func(from, to int) {
+		for i, e := range s.journal[from:to] {
+			check(s.Core.Replay(uint64(from+i+1), e.time, e.body))
+		}
 	}
-	check(s.Core.Start(uint64(len(s.journal))))
+	apply(0, loaded)
+	check(s.Core.Follow(uint64(loaded)))
+	apply(loaded, len(s.journal))
+	s.Core.Publish()
+	s.Core.Lead()
 }
+
+// keepsSeatsForWaiters says whether the waiters of the former leader may still come back.
+func (s *server) keepsSeatsForWaiters() bool { return time.Since(s.restarted) < 16*time.Second }
 
 // exchange answers a device, given the id of its project.
 func (s *server) exchange(project string, from netip.Addr, r *protocol.Request) *protocol.Answer {

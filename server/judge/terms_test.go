@@ -42,6 +42,7 @@ var generators = []generator{
 	{"Quota", metered, 100, "10 20 30"},
 	{"Quota", seats, 100, "1 1 2 2 3 4"},
 	{"Quota", domain, 100, "0 1 1"},
+	{"Quota", []string{"concurrent-instance"}, 50, "3 5 8"},
 	{"Start", allWays, 100, "2026-04-10 2026-04-10 2026-04-01 2027-01-01 2027-03-10 2027-03-22"},
 	{"Expiry", allWays, 100, "2027-03-22 2027-03-31 2027-04-09 2027-05-15 2028-03-09 2028-03-09"},
 	{"Description", allWays, 10, "Studio"},
@@ -49,11 +50,14 @@ var generators = []generator{
 	{"Edition", allWays, 10, "pro pro lite"},
 	{"Deployment", allWays, 10, "server"},
 	{"Modules", allWays, 15, "core core,ocr"},
+	{"Modules", seats, 25, "none none none,core ocr core"},
+	{"Tokens", []string{"concurrent-instance"}, 50, "none=1,core=1,ocr=2 none=1,core=2,ocr=3 core=1,ocr=1 none=1,core=2"},
 	{"Grace", allWays, 30, "0s 2d 40d"},
 	{"OfflineFor", slices.Concat(metered, byDevice, domain), 30, "1d 14d 45d"},
 	{"Tolerance", machines, 30, "0 50"},
 	{"FromFirstUse", byDevice, 20, "true"},
 	{"DependsOn", allWays, 10, "a"},
+	{"DependsOn", seats, 25, "a"},
 	{"Networks", allWays, 10, "10.0.0.0/8 10.0.0.0/30"},
 	{"Domains", domain, 100, "shop.example.com shop.example.com example.org"},
 	{"ExtraSuffixes", domain, 80, "example.com"},
@@ -67,6 +71,7 @@ var generators = []generator{
 	{"MachinesPerUser", append([]string{concurrent[0]}, byDevice...), 40, "1 2"},
 	{"Values", allWays, 30, "MaxCores=16 MaxCores=64"},
 	{"UpdatesUntil", allWays, 15, "2026-12-31 2027-01-31 2027-12-31"},
+	{"Undated", allWays, 50, "refused"},
 	{"Borrow", floating, 70, "3d 14d 14d"},
 	{"Every", metered, 65, "month month year"},
 	{"Revoked", allWays, 3, "true"},
@@ -79,7 +84,7 @@ func (g generator) draw(r *rand.Rand) string { return g.name + "=" + pick(r, str
 // fits keeps item a from depending on itself.
 func (g generator) fits(id, way string) bool { return slices.Contains(g.ways, way) && g.values != id }
 
-// set applies words such as Quota=3.
+// set applies words such as Quota=3. A pool has no other modules than those with a cost, and no overuse.
 func (t terms) set(words []string) terms {
 	for _, word := range words {
 		name, value, _ := strings.Cut(word, "=")
@@ -87,6 +92,10 @@ func (t terms) set(words []string) terms {
 		if value == "" {
 			delete(t, name)
 		}
+	}
+	if t["Tokens"] != "" {
+		delete(t, "Modules")
+		t["OveruseBudget"] = "0"
 	}
 	return t
 }
@@ -125,14 +134,6 @@ func (t terms) limit() int {
 	return t.quota() + (t.quota()*percent+50)/100
 }
 
-// weight is how many seats a device needs for its instances.
-func (t terms) weight(instances uint32) int {
-	if t["ChargeWay"] == "concurrent-instance" {
-		return max(1, int(instances))
-	}
-	return 1
-}
-
 // turns are the moments at which the quota starts again [PER-1], [PER-2].
 func (t terms) turns() (list []time.Time) {
 	months, rest := map[string]int{"month": 1, "year": 12}[t["Every"]], 0
@@ -164,6 +165,6 @@ func (t terms) permits(use client.Use) bool {
 		return t[name] == "" || slices.Contains(strings.Split(t[name], ","), value)
 	}
 	return t.inForce() && has("Product", use.Product) && has("Versions", strconv.Itoa(int(use.Version))) &&
-		has("Edition", use.Edition) && has("Modules", use.Modules[0]) && has("Domains", use.Validation) &&
-		(t["UpdatesUntil"] == "" || use.Released <= t["UpdatesUntil"])
+		has("Edition", use.Edition) && t.hasModule(use) && has("Domains", use.Validation) &&
+		(t["UpdatesUntil"] == "" || use.Released <= t["UpdatesUntil"] && (use.Released != "" || t["Undated"] == ""))
 }

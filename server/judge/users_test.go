@@ -122,7 +122,7 @@ func (w *world) judgeIdle(p *program, a *protocol.Answer) {
 	if a.Reason.Cause != protocol.CauseIdle {
 		return
 	}
-	s, idle := w.items[a.Item-1].seats[p.device], w.idle[p.project]
+	s, idle := w.itemAt(a.Item).seats[p.device], w.idle[p.project]
 	waits := slices.ContainsFunc(w.programs(), func(other *program) bool {
 		return other.device != p.device && time.Since(other.queued) < 32*time.Second
 	})

@@ -3,6 +3,7 @@ package judge
 import (
 	"cmp"
 	"net/netip"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -24,7 +25,7 @@ func (w *world) observe(p *program, r *protocol.Request, a *protocol.Answer) {
 		p.heard.earliest = time.Now()
 	}
 	if a.Item != 0 {
-		w.meet(w.items[a.Item-1])
+		w.meet(w.itemAt(a.Item))
 	}
 	switch {
 	case a.Code == protocol.NotAllowed && r.CheckIn.Label == nil: // the SDK asks again, with its label
@@ -34,9 +35,12 @@ func (w *world) observe(p *program, r *protocol.Request, a *protocol.Answer) {
 		w.refused(p, a)
 	case r.Kind == protocol.KindReport && (a.Kind == protocol.KindAccepted || a.Code == protocol.SeatFreed):
 		p.reported = true
-		w.items[r.Item-1].noteReport(p.device, r, a)
+		w.itemAt(r.Item).noteReport(p.device, r, a)
 	}
 }
+
+// itemAt finds the item of a message. Those about a pool have a module in their upper half.
+func (w *world) itemAt(number uint32) *item { return w.items[uint16(number)-1] }
 
 func (w *world) judgeBusy(p *program, uuid license.UUID) {
 	if w.call("GET", "/api/v1/devices/"+uuid.String(), nil, nil) {
@@ -53,7 +57,7 @@ func (w *world) meet(it *item) {
 
 func (it *item) noteReport(d *device, r *protocol.Request, a *protocol.Answer) {
 	if it.mayHold(d) > 0 {
-		s := it.hold(d, 0, time.Time{})
+		s := it.hold(d, time.Time{})
 		for _, line := range r.Lines {
 			s.used = later(s.used, time.Unix(int64(line.Slot)*protocol.SlotSeconds, 0))
 		}
@@ -85,7 +89,11 @@ func (it *item) noteCredit(d *device, n uint32, a *protocol.Answer) {
 
 func (w *world) permits(it *item, use client.Use) bool {
 	required := w.item(it.terms["DependsOn"])
-	return it.permits(use) && (required == nil || required.inForce())
+	if required == nil {
+		return it.permits(use)
+	}
+	onlyForModules := it.isAddOn() && required.lists("none") // [MOD-1]
+	return it.permits(use) && required.inForce() && (len(use.Modules) > 0 || !onlyForModules)
 }
 
 // fits says whether an item is for a program's last check-in, if it has room.
@@ -103,7 +111,12 @@ func (w *world) fits(it *item, p *program) bool {
 
 // useOfRequest is the use of a check-in. A program also sends those that other programs have left in the directory.
 func useOfRequest(in *protocol.CheckIn) client.Use {
-	return useOf(map[uint32]string{4: "viewer"}[in.Version])
+	use := useOf(map[uint32]string{4: "viewer"}[in.Version])
+	if len(in.Modules) == 0 && in.Version != 0 {
+		use = useOf("base")
+	}
+	use.Instances = in.Instances
+	return use
 }
 
 // hasRoom is true if an item has room for a program's last check-in, even with the most that can be in use.
@@ -111,14 +124,15 @@ func (w *world) hasRoom(it *item, p *program) bool {
 	if it.is(domain) {
 		return true
 	}
-	limit, asked := it.limit(), max(it.weight(p.request.Instances), it.mayHold(p.device))
+	use := useOfRequest(&p.request)
+	limit, asked := it.limit(), it.mostWith(p.device, use)
 	lends := p.request.BorrowUntil != 0 || it.seats[p.device] != nil && it.seats[p.device].lent.After(time.Now())
 	if it.is(concurrent) && it.terms["OveruseBudget"] == "" && !lends {
 		limit = it.seatLimit()
 	}
 	before := slices.ContainsFunc(w.programs(), func(waiter *program) bool {
-		others := waiter != p || p.request.Wait == 0 || p.request.Instances != p.queuedFor // or its abandoned wait
-		servable := w.edited.After(waiter.queued) || it.couldServe(waiter, waiter.queuedFor)
+		others := waiter != p || p.request.Wait == 0 || !reflect.DeepEqual(use, p.queuedFor) // or its abandoned wait
+		servable := w.edited.After(waiter.queued) || it.couldServe(waiter, it.weightWith(nil, waiter.queuedFor))
 		return others && servable && time.Since(waiter.queued) < 32*time.Second
 	})
 	taken := it.most(p.device)
@@ -129,29 +143,28 @@ func (w *world) hasRoom(it *item, p *program) bool {
 }
 
 // couldServe says whether an item would have seats for a program if all were given back.
-func (it *item) couldServe(p *program, instances uint32) bool {
-	asked := it.weight(instances)
+func (it *item) couldServe(p *program, asked int) bool {
 	return it.is(seats) && asked <= it.quota() && asked <= it.left(p.project, use{}, it.seatLimit())
 }
 
 func (w *world) refused(p *program, a *protocol.Answer) {
 	p.refusals++
 	if a.QueuePosition > 0 {
-		defer func() { p.queued, p.queuedFor = time.Now(), p.request.Instances }()
+		defer func() { p.queued, p.queuedFor = time.Now(), useOfRequest(&p.request) }()
 	}
 	w.judgeIdle(p, a)
 	wish := time.Unix(int64(p.request.BorrowUntil), 0)
 	for _, it := range w.items {
 		switch {
 		case it.mayLackMachine(p):
-		case !w.fits(it, p) || time.Since(w.restarted) < 16*time.Second: // seats are kept for the former waiters
+		case !w.fits(it, p) || w.keepsSeatsForWaiters():
 		case p.request.BorrowUntil != 0 && (w.lentBeyond(p.device, it.expiry()) || w.lentBeyond(p.device, wish)):
 		case w.hasRoom(it, p) && a.Kind == protocol.KindWaiting:
 			w.breach("[SOLD-2] no device waits while there is room", "%v waits, and item %s has room", p, it.id)
 		case w.hasRoom(it, p):
 			w.breach("[SOLD-2] no refusal while there is room for "+it.unit(),
 				"%v got %v, and item %s has at most %v in use", p, a.Code, it.id, it.most(p.device))
-		case p.request.Wait > 0 && a.QueuePosition == 0 && it.couldServe(p, p.request.Instances):
+		case p.request.Wait > 0 && a.QueuePosition == 0 && it.couldServe(p, it.mostWith(p.device, useOfRequest(&p.request))):
 			w.breach("[SOLD-2] a device that can wait is queued", "%v got %v at once", p, a.Code)
 		}
 	}
@@ -172,13 +185,15 @@ func (it *item) unit() string {
 func (w *world) granted(p *program, r *protocol.Request, a *protocol.Answer) {
 	g := must(license.DeviceLicense{Grant: a.Grant}.Peek())
 	it, until := w.item(g.ItemID), time.Unix(g.ActiveUntil, 0)
-	weight := it.weight(p.request.Instances)
+	use := useOfRequest(&p.request)
+	weight := it.weightWith(it.workingParts(p.device, anyProgramCounts), use)
+	w.judgeModule(p, it, g)
 	if !w.fits(it, p) {
 		w.breach("[SOLD-1] a grant is within the terms", "%v got item %s", p, it.id)
 	}
 	w.noteSuccessor(it, p.device)
 	project := w.judgeMove(p, it, r.Seq == 0)
-	more := weight > it.mayHold(p.device) && it.credits[stream{p.device, a.Stream}].n == 0 && !it.is(domain)
+	more := it.mostWith(p.device, use) > it.mayHold(p.device) && it.credits[stream{p.device, a.Stream}].n == 0 && !it.is(domain)
 	if more && weight > it.left(project, it.least(p.device), it.seatLimit()) {
 		w.breach("[SOLD-1] no grant without room for "+it.unit(), "%v got item %s beside %v", p, it.id, it.least(p.device))
 	}
@@ -189,7 +204,8 @@ func (w *world) granted(p *program, r *protocol.Request, a *protocol.Answer) {
 		it.noteCredit(p.device, a.Stream, a)
 	}
 	if it.is(seats) {
-		s := it.hold(p.device, weight, until)
+		s := it.hold(p.device, until)
+		it.notePart(s, g)
 		s.project, s.freed = project, false
 		if g.Flags&license.GrantBorrowed != 0 {
 			s.lent = later(s.lent, until)
@@ -202,7 +218,8 @@ func (w *world) granted(p *program, r *protocol.Request, a *protocol.Answer) {
 
 func (w *world) judgeLoan(p *program, it *item, until time.Time) {
 	lent := it.seats[p.device] != nil && it.seats[p.device].lent.After(time.Now())
-	if it.is(concurrent) && !lent && it.weight(p.request.Instances) > it.left(p.project, it.lent(p.device), it.quota()) {
+	weight := it.weightWith(nil, useOfRequest(&p.request))
+	if it.is(concurrent) && !lent && weight > it.left(p.project, it.lent(p.device), it.quota()) {
 		w.breach("[SOLD-1] loans stay within quota and reserves",
 			"%v borrowed item %s beside %v", p, it.id, it.lent(p.device))
 	}
@@ -227,7 +244,8 @@ func (w *world) judgeDeviceLicense(p *program, it *item, order admin.NewDeviceLi
 	var taken use
 	asked := int(issued.Uses)
 	if it.is(seats) {
-		s := it.hold(p.device, 1, issued.Until)
+		s := it.hold(p.device, issued.Until)
+		s.parts["#1"] = part{weight: 1, until: s.until}
 		outlasts := func(p *program) bool { return p.withoutContact() && p.grant.ActiveUntil > s.lent.Unix() }
 		taken = it.working(p.device, outlasts)
 		if issued.Until.After(s.lent) {
@@ -267,7 +285,7 @@ func (w *world) judgeWords(p *program, err error) {
 	it, want := w.items[0], ""
 	most, capped := it.caps[p.project]
 	_, next, _ := it.period()
-	asked := it.weight(p.request.Instances)
+	asked := it.weightWith(nil, useOfRequest(&p.request))
 	switch spare := it.most(nil).sum()+asked <= it.quota(); {
 	case spare && capped && it.least(p.device)[p.project] >= most:
 		want = "cap"

@@ -79,6 +79,7 @@ func (w *world) step(words []string) {
 	w.tick()
 	w.askPrograms()
 	w.judgeUse()
+	w.judgeStoredModules()
 }
 
 // letWaitersRun lets time pass, and returns when all waiting programs are idle.
@@ -129,7 +130,7 @@ func (w *world) device(name string) *device {
 		}
 	}
 	d := &device{name: name, project: "P", disk: newDisk(), address: netip.MustParseAddr("10.0.0." + name[1:])}
-	d.disks = map[string]*disk{}
+	d.disks, d.borrowers = map[string]*disk{}, map[string]bool{}
 	if name[1] > '3' {
 		d.project = "Q"
 	}

@@ -89,9 +89,10 @@ type naiveSeat struct {
 	project string
 	until   int64
 	n       uint64 // instances, or one
-	grant   int64  // day on which the newest grant ends
-	leaving bool   // given back, and held until then
-	strange bool   // taken by an application that did not prove to be of the device
+	grants  naiveGrants
+	grant   int64 // day on which the newest grant ends
+	leaving bool  // given back, and held until then
+	strange bool  // taken by an application that did not prove to be of the device
 
 	surplus, dismissed bool   // not renewed: beyond a limit, or freed by hand
 	borrowed, licensed int64  // until when it is held without contact
@@ -133,6 +134,7 @@ func (m *naive) at(second int64) {
 	m.now = max(m.now, second)
 	m.endCredits()
 	m.dropWaiters()
+	m.dropEndedInstances()
 	if hour := m.now / 3600; hour != m.hour { // held seats stay held
 		m.hour = hour
 		for _, i := range m.items {
@@ -303,7 +305,7 @@ func (m *naive) checkIn(client int, stream uint32, machine uint64, strange bool,
 	if m.ask.borrow != 0 {
 		until = min(m.ask.borrow, m.end(i))
 	}
-	m.served(client, i, n, append(full, i.name)...)
+	m.served(client, i, m.weighs(i, client, n), append(full, i.name)...)
 	v.until = min(m.take(client, machine, strange, project, i, n, until), m.end(i))
 	if s := m.seatOf(client, i.name); s != nil {
 		if m.ask.borrow != 0 && s.licensed <= m.now {
@@ -331,9 +333,10 @@ func (m *naive) take(client int, machine uint64, strange bool, project string, i
 	}
 	if n = i.seats(n); i.seated() {
 		k := naiveKey{client, i.name, ""}
-		s := m.seats[k]
+		s, asked := m.seats[k], n
+		n = m.weighs(i, client, n)
 		if s == nil || s.until <= m.now {
-			m.comeBack(client, machine, i)
+			m.comeBack(client, machine, i, s != nil && s.grants.largest(m.now) > n)
 			s = &naiveSeat{project: project, strange: strange}
 			m.seats[k] = s
 		}
@@ -350,6 +353,7 @@ func (m *naive) take(client int, machine uint64, strange bool, project string, i
 		}
 		s.dismissed, s.surplus = false, s.surplus && m.holdsTooMany(i, s.project)
 		s.strange = s.strange && strange
+		m.noteInstances(i, s, asked, max(min(s.until, m.end(i)), until, s.licensed))
 		s.until = max(s.until, until, s.licensed)
 		s.n, until, s.leaving = n, s.until, false
 		if i.offline > 0 && i.period() > 0 {
@@ -407,7 +411,7 @@ func (m *naive) decide(client int, stream uint32, p *naiveProject, product strin
 		}
 		if code == protocol.OK {
 			var room string
-			room, code = m.roomBesideOthers(i, client, p, n)
+			room, code = m.roomBesideOthers(i, client, p, m.weighs(i, client, n))
 			if code == protocol.LimitExceeded && i.seated() {
 				full = append(full, i.name)
 			}

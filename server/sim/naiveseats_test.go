@@ -219,8 +219,8 @@ func (m *naive) flagFreed(client int, i *naiveItem) {
 	}
 }
 
-// comeBack is called before a client gets a new seat.
-func (m *naive) comeBack(client int, machine uint64, i *naiveItem) {
+// comeBack is called before a client gets a new seat. The freeing stays counted if a larger grant goes on.
+func (m *naive) comeBack(client int, machine uint64, i *naiveItem, hadMore bool) {
 	at := m.vacancyOf(client, i)
 	if at < 0 {
 		return
@@ -230,7 +230,7 @@ func (m *naive) comeBack(client int, machine uint64, i *naiveItem) {
 		m.forgetVacancy(client, i)
 		return
 	}
-	if day := slices.Index(m.freed[i.name], v.since/86400); v.counted {
+	if day := slices.Index(m.freed[i.name], v.since/86400); v.counted && !hadMore {
 		m.freed[i.name] = slices.Delete(m.freed[i.name], day, day+1)
 	}
 	v.counted, v.retaken = false, true

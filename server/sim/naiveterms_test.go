@@ -242,6 +242,8 @@ func (m *naive) license(l naiveLicense) bool {
 	if own != nil && own.licensed > m.now {
 		l.n = max(l.n, own.n)
 	}
+	asked := l.n
+	l.n = m.weighs(i, l.client, l.n)
 	if room, _ := m.room(i, l.client, m.projects[l.project], l.n); i.seated() &&
 		(room != "own" && room != "free" || !m.passes(i, l.client, l.project, l.n) || !m.licenses(l, own)) {
 		former := m.predecessor(l.client, m.projects[l.project], i, l.n, i.quota)
@@ -252,7 +254,7 @@ func (m *naive) license(l naiveLicense) bool {
 	}
 	if i.seated() {
 		m.served(l.client, i, l.n, l.item)
-		m.take(l.client, l.machine, false, l.project, i, l.n, l.until)
+		m.take(l.client, l.machine, false, l.project, i, asked, l.until)
 		s := m.seatOf(l.client, l.item)
 		s.licensed, s.machine = max(s.licensed, l.until), l.machine
 		m.countLent()
