@@ -114,9 +114,10 @@ type Seat struct {
 	LastUse time.Time `json:"lastUse,omitzero"`
 	// For how long a floating seat has been held without reported use, at most since the last restart or failover.
 	// Missing for other seats, for borrowed ones, and if the item has no reports.
-	IdleSeconds *int64 `json:"idleSeconds,omitempty"`
-	Instances   uint32 `json:"instances,omitempty"` // how many instances it has, for concurrent-instance items
-	Machines    int    `json:"machines,omitempty"`  // on how many machines a user has the seat [USER-1]
+	IdleSeconds *int64      `json:"idleSeconds,omitempty"`
+	Instances   uint32      `json:"instances,omitempty"` // how many instances or tokens it has, for concurrent-instance items
+	Modules     HeldModules `json:"modules,omitempty"`   // the modules that it holds of a token pool [MOD-3]
+	Machines    int         `json:"machines,omitempty"`  // on how many machines a user has the seat [USER-1]
 	// Scans or pages that it may have used, and has time to report [SCAN-4].
 	SetAside    uint64 `json:"setAside,omitempty"`
 	NotReported uint64 `json:"notReported,omitempty"` // scans or pages that it had not reported when its grants ended
@@ -273,12 +274,16 @@ func deviceView(cat *catalog.Catalog, d *engine.DeviceView) Device {
 			LastUse: words.UnixTime(s.LastUse), Instances: s.Instances, Released: s.Released, Freed: s.Freed,
 			SetAside: s.SetAside, NotReported: s.NotReported, Machines: s.Machines, Surplus: s.Surplus, Freeing: s.Freeing,
 			BorrowedUntil: words.UnixTime(s.Borrowed), LicensedUntil: words.UnixTime(s.Licensed),
+			Modules: heldModules(cat, s.Modules),
 		}
 		if p := numbered(cat.Projects, s.Project); p != nil {
 			seat.Project = p.ID
 		}
 		if i := numbered(cat.Items, s.Item); i != nil {
 			seat.Item, seat.GrantOnly = i.Name(), !i.TakesSeats()
+			if i.IsTokenPool() && !s.Held {
+				seat.Instances = 0
+			}
 		}
 		view.Seats = append(view.Seats, seat)
 	}

@@ -60,11 +60,12 @@ type SeatHolder struct {
 	LastUse time.Time `json:"lastUse,omitzero"`
 	// For how long a floating seat has been held without reported use, at most since the last restart or failover.
 	// Missing for other seats, for borrowed ones, and if the item has no reports.
-	IdleSeconds   *int64    `json:"idleSeconds,omitempty"`
-	LastSeen      time.Time `json:"lastSeen"`               // when it last contacted the server
-	BorrowedUntil time.Time `json:"borrowedUntil,omitzero"` // when the borrowing of the seat ends
-	LicensedUntil time.Time `json:"licensedUntil,omitzero"` // when its device license ends
-	Surplus       bool      `json:"surplus,omitempty"`      // the seat is beyond a limit, and is not renewed
+	IdleSeconds   *int64      `json:"idleSeconds,omitempty"`
+	LastSeen      time.Time   `json:"lastSeen"`               // when it last contacted the server
+	BorrowedUntil time.Time   `json:"borrowedUntil,omitzero"` // when the borrowing of the seat ends
+	LicensedUntil time.Time   `json:"licensedUntil,omitzero"` // when its device license ends
+	Surplus       bool        `json:"surplus,omitempty"`      // the seat is beyond a limit, and is not renewed
+	Modules       HeldModules `json:"modules,omitempty"`      // the modules that it holds of a token pool [MOD-3]
 	// An operator freed the seat, which is free when its grant ends.
 	Freed bool `json:"freed,omitempty"`
 	// What freeing the seat would do; missing if it can't be freed now.
@@ -216,6 +217,7 @@ func (a *itemAPI) showHolders(r *http.Request) (SeatHolders, error) {
 		for i := range answer.Longest {
 			if d, err := c.Device(answer.Longest[i].Device); err == nil {
 				answer.Longest[i].Label = d.Name()
+				answer.Longest[i].Modules = heldModules(c.Edit.Current(), d.ModulesOn(item.Ordinal))
 			}
 		}
 		answer.Freeing = freeingOf(c, item)

@@ -6,6 +6,7 @@ import (
 
 	"muster/admin/usage"
 	"muster/engine"
+	"muster/internal/itemwords"
 	"muster/internal/web"
 	"muster/internal/words"
 	"muster/license"
@@ -19,13 +20,25 @@ type Queue struct {
 
 // Waiter is a device in a queue.
 type Waiter struct {
-	Position int          `json:"position"`        // its place in the queue, from 1
-	Device   license.UUID `json:"device"`          // the client UUID of the device
-	Label    string       `json:"label,omitempty"` // what people call the device
-	Project  string       `json:"project"`         // the project's id, such as 200001-100001
-	Seats    uint64       `json:"seats"`           // how many seats it needs: its instances, or 1
-	Since    time.Time    `json:"since"`           // when it began to wait
-	Until    time.Time    `json:"until"`           // when it gives up
+	Position int          `json:"position"`         // its place in the queue, from 1
+	Device   license.UUID `json:"device"`           // the client UUID of the device
+	Label    string       `json:"label,omitempty"`  // what people call the device
+	Project  string       `json:"project"`          // the project's id, such as 200001-100001
+	Seats    uint64       `json:"seats"`            // how many seats it needs: its instances or tokens, or 1
+	Module   string       `json:"module,omitempty"` // the module of a token pool that it waits for [MOD-3]
+	Since    time.Time    `json:"since"`            // when it began to wait
+	Until    time.Time    `json:"until"`            // when it gives up
+}
+
+// Needs is what the device waits for, in words; "" for one seat.
+func (w Waiter) Needs() string {
+	switch {
+	case w.Module != "":
+		return words.Plural(w.Seats, "token", "tokens") + " for " + itemwords.Module(w.Module)
+	case w.Seats > 1:
+		return words.Number(w.Seats) + " instances"
+	}
+	return ""
 }
 
 func (a *itemAPI) showQueue(r *http.Request) (Queue, error) {
@@ -42,7 +55,7 @@ func (a *itemAPI) showQueue(r *http.Request) (Queue, error) {
 		queue.Waiting = c.QueueLength(item.Ordinal)
 		for i, w := range c.Waiters(item.Ordinal, int(limit)) {
 			view := Waiter{
-				Position: i + 1, Device: w.UUID, Label: usage.DeviceLabel(c, w.UUID), Seats: w.Seats,
+				Position: i + 1, Device: w.UUID, Label: usage.DeviceLabel(c, w.UUID), Seats: w.Seats, Module: w.Module,
 				Since: words.UnixTime(w.Since), Until: words.UnixTime(w.Until),
 			}
 			if p := c.Edit.Current().ProjectAt(w.Project); p != nil {

@@ -100,8 +100,9 @@ var reportQuery = rest.Query{
 }
 
 var statisticsQuery = rest.Query{
-	rest.Param("measure", "What is counted: uses (the default), devices, new-devices, concurrency, authorizations, "+
-		"denials, rejected or not-reported. Devices, new devices and concurrency need a project or an item."),
+	rest.Param("measure", "What is counted: uses (the default), devices, new-devices, concurrency, tokens, authorizations, "+
+		"denials, rejected or not-reported. Devices, new devices and concurrency need a project or an item. "+
+		"Tokens are the most that each module of a token pool held at a time, and need its item."),
 	rest.Param("grain", "The length of an interval: day (the default), hour, or slot (3 minutes)."),
 	projectParam, itemParam,
 	rest.Param("from", "The first day, as YYYY-MM-DD; by default, the period has 30 days."),

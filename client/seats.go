@@ -32,17 +32,25 @@ type SeatList struct {
 	Items []ItemSeats `json:"items"`
 }
 
-// ItemSeats says how much of an item is taken. Its numbers are seats, or scans and pages.
+// ItemSeats says how much of an item is taken. Its numbers are seats, tokens, or scans and pages.
 type ItemSeats struct {
 	Name        string            `json:"name"` // LicenseId/ItemId
 	Description string            `json:"description"`
 	Product     string            `json:"product"`
 	ChargeWay   license.ChargeWay `json:"chargeWay"`
 	Quota       uint64            `json:"quota"`
-	Used        uint64            `json:"used"`    // through all projects
-	Free        uint64            `json:"free"`    // for this project, without tolerance and overuse
-	Waiting     uint64            `json:"waiting"` // devices in the queue
+	Used        uint64            `json:"used"`              // through all projects
+	Free        uint64            `json:"free"`              // for this project, without tolerance and overuse
+	Waiting     uint64            `json:"waiting"`           // devices in the queue
+	Modules     []ModuleTokens    `json:"modules,omitempty"` // only of a token pool
 	Holders     []Holder          `json:"holders,omitempty"`
+}
+
+// ModuleTokens is a module of a token pool. The name "none" stands for a program without modules.
+type ModuleTokens struct {
+	Name string `json:"name"`
+	Cost uint64 `json:"cost"` // tokens for one device
+	Held uint64 `json:"held"` // tokens that all devices hold for it
 }
 
 // HasSeats says whether devices hold the item's quota, instead of using it up.
@@ -52,9 +60,20 @@ func (it *ItemSeats) HasSeats() bool {
 
 // Holder is a device or user that holds a seat through the project.
 type Holder struct {
-	Label string    `json:"label"` // "" if it has none
-	Seats uint32    `json:"seats"`
-	Until time.Time `json:"until"` // unless it is renewed
+	Label   string    `json:"label"` // "" if it has none
+	Seats   uint32    `json:"seats"`
+	Until   time.Time `json:"until"`             // unless it is renewed
+	Modules []string  `json:"modules,omitempty"` // that it holds of a token pool
+}
+
+func holderOf(h protocol.Holder, modules []ModuleTokens) Holder {
+	holder := Holder{Label: h.Label, Seats: h.Seats, Until: time.Unix(int64(h.Until), 0).UTC()}
+	for i, m := range modules {
+		if h.Modules>>i&1 != 0 {
+			holder.Modules = append(holder.Modules, m.Name)
+		}
+	}
+	return holder
 }
 
 // Seats asks how many seats a project has, and how many are held and waited for [TOOL-2]. It takes no seat and leaves no
@@ -146,13 +165,16 @@ func (s *seatAsker) list(ctx context.Context, o *SeatsOptions) (*SeatList, error
 			Name: it.Name, Description: it.Description, Product: it.Product, ChargeWay: license.ChargeWay(it.ChargeWay),
 			Quota: it.Quota, Used: it.Used, Free: it.Free, Waiting: it.Waiting,
 		}
+		for _, m := range it.Modules {
+			item.Modules = append(item.Modules, ModuleTokens(m))
+		}
 		if o.Holders && all.Named && item.HasSeats() && it.Used > 0 {
 			held, err := s.pages(ctx, it.Item)
 			if err != nil {
 				return nil, err
 			}
 			for _, h := range held.Holders {
-				item.Holders = append(item.Holders, Holder{h.Label, h.Seats, time.Unix(int64(h.Until), 0).UTC()})
+				item.Holders = append(item.Holders, holderOf(h, item.Modules))
 			}
 		}
 		list.Items = append(list.Items, item)

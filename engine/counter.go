@@ -244,6 +244,9 @@ const (
 	Measures
 )
 
+// IsPeak says whether the value of an hour or day is the most at a time.
+func (m Measure) IsPeak() bool { return m == Concurrency || m == Tokens }
+
 // Grain is the length of a series' intervals. Intervals are numbered from the
 // beginning of 1970: seconds divided by their length.
 type Grain uint8

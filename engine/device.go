@@ -25,6 +25,14 @@ type DeviceView struct {
 // Name is the label by which people know the device, an operator's first; "" if it has none.
 func (v *DeviceView) Name() string { return cmp.Or(v.Label, v.OwnLabel) }
 
+// ModulesOn are the modules that the device holds of a token pool.
+func (v *DeviceView) ModulesOn(item uint32) []HeldModule {
+	if i := slices.IndexFunc(v.Seats, func(s SeatView) bool { return s.Item == item && s.Held }); i >= 0 {
+		return v.Seats[i].Modules
+	}
+	return nil
+}
+
 // StreamView is one stream of a client UUID [CLI-9].
 type StreamView struct {
 	Number          uint32
@@ -374,7 +382,6 @@ type Holder struct {
 	Surplus, Freed     bool // the seat is not renewed
 	GrantOver          bool // the seat outlasts its grant
 	Freeing            FreeingWay
-	Modules            []HeldModule // in a token pool
 }
 
 // Holders visits the devices that hold a seat on an item, from a row of the device table
@@ -395,7 +402,7 @@ func (c *Core) Holders(item, from uint32, visit func(*Holder)) (next uint32) {
 		l := c.loans.at(at)
 		h := Holder{UUID: d.uuid, Borrowed: int64(l.borrowed), Licensed: int64(l.licensed)}
 		h.Surplus, h.Freed, h.Freeing = c.isSurplus(held), c.isFreed(held), c.freeingWay(at, early)
-		h.GrantOver, h.Modules = held.grantEnd() <= c.second, c.heldModules(&seats, item)
+		h.GrantOver = held.grantEnd() <= c.second
 		c.streams(seats.cl, func(_ uint32, d *deviceRow) bool {
 			if first := int64(d.firstSeen) * calendar.DaySeconds; h.FirstSeen == 0 || first < h.FirstSeen {
 				h.FirstSeen = first

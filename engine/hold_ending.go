@@ -183,7 +183,7 @@ func (c *Core) freedModules(seats *clientSeats) (list []protocol.EndedGrant) {
 // the module.
 func (c *Core) grantItemFor(seats *clientSeats, item uint32, in *protocol.CheckIn) uint32 {
 	for _, h := range c.holdIndex.of(seats.cl.primary) {
-		if uint32(h.item) == item && h.module != 0 && h.until > c.second && catalog.AsksFor(in, c.catalog.Modules[h.module]) {
+		if uint32(h.item) == item && h.module != 0 && h.until > c.second && catalog.AsksFor(in, c.catalog.ModuleName(h.module)) {
 			return h.grantItem()
 		}
 	}

@@ -104,7 +104,7 @@ func holdOfSeat(st *seat) hold {
 
 // holdsFull says that a client has no place for another hold, and can have no more.
 func (c *Core) holdsFull(seats *clientSeats, n *need) bool {
-	if n.wanted == (hold{}) || n.covered != (hold{}) || !seats.known {
+	if n.wanted == (hold{}) || n.covered.module != 0 || !seats.known {
 		return false
 	}
 	taken := 0

@@ -245,7 +245,7 @@ func (q *StatementQuery) prove() (err error) {
 func (q *StatementQuery) readDays(c *Core, i *statedItem, budget *int) (done bool) {
 	last := Day.At(q.Made)
 	read := func(k counterKey, m Measure, total uint64) {
-		u := ledger.Use{Peak: m != Uses, Total: total, First: int64(q.first)}
+		u := ledger.Use{Peak: m.IsPeak(), Total: total, First: int64(q.first)}
 		u.Days = make([]uint64, last-q.first+1)
 		days := SeriesQuery{measure: m, grain: Day, first: q.first}
 		*budget -= 1 + days.add(c, u.Days, k.project, k.item, k.module, ledger.DaysMax)

@@ -40,8 +40,9 @@ func (c *Core) listSeats(d *Decision) {
 }
 
 func (c *Core) listItems(list *protocol.SeatList, p *catalog.Project, from uint32) {
+	modules := 0
 	for n := from; n < uint32(len(p.Items)); n++ {
-		if len(list.Items) == protocol.SeatsMax {
+		if len(list.Items) == protocol.SeatsMax || modules >= listedModulesMax {
 			list.Next = n
 			return
 		}
@@ -49,10 +50,35 @@ func (c *Core) listItems(list *protocol.SeatList, p *catalog.Project, from uint3
 			list.Items = append(list.Items, protocol.ItemSeats{
 				Item: item.Ordinal, Name: item.Name(), Description: item.Description, Product: item.Product,
 				ChargeWay: uint8(item.ChargeWay), Quota: item.Quota, Used: c.used(item), Free: c.freeFor(item, p),
-				Waiting: c.QueueLength(item.Ordinal),
+				Waiting: c.QueueLength(item.Ordinal), Modules: c.moduleSeats(item),
 			})
+			modules += len(item.Tokens)
 		}
 	}
+}
+
+// listedModulesMax ends a list of token pools early, so that it fits a record.
+const listedModulesMax = 512
+
+func (c *Core) moduleSeats(item *catalog.Item) (list []protocol.ModuleSeats) {
+	for i, cost := range item.Tokens {
+		m := protocol.ModuleSeats{Name: cost.Module, Cost: uint64(cost.Tokens)}
+		if tokens := c.holdIndex.byModule[moduleKey{uint16(item.Ordinal), item.GrantModules[i].Ordinal}]; tokens != nil {
+			m.Held = tokens.held
+		}
+		list = append(list, m)
+	}
+	return list
+}
+
+// moduleBits has a bit for each module of a token pool that a client holds.
+func (c *Core) moduleBits(seats *clientSeats, item *catalog.Item) (bits uint64) {
+	for i := range item.Tokens {
+		if _, h := c.moduleHold(seats, item.Ordinal, item.GrantModules[i].Ordinal); h != nil && h.counted(c.second) {
+			bits |= 1 << i
+		}
+	}
+	return bits
 }
 
 // freeFor is what a newcomer can have within the quota. Seats that are kept for waiters are not free.
@@ -74,8 +100,10 @@ func (c *Core) listHolders(list *protocol.SeatList, p *catalog.Project, item, fr
 		}
 		seats := c.seatsOfRow(n)
 		if _, held := seats.held(item); held != nil && uint32(held.project) == p.Ordinal {
-			label := cmp.Or(c.label(n), c.ownLabel(n))
-			list.Holders = append(list.Holders, protocol.Holder{Label: label, Seats: held.weight(), Until: held.activeUntil})
+			list.Holders = append(list.Holders, protocol.Holder{
+				Label: cmp.Or(c.label(n), c.ownLabel(n)), Seats: held.weight(), Until: held.activeUntil,
+				Modules: c.moduleBits(&seats, c.catalog.ItemAt(item)),
+			})
 		}
 	}
 }

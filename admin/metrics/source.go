@@ -40,7 +40,7 @@ var (
 	descUsed        = itemDesc("muster_item_used", "Scans or pages that are charged: uses + not reported - rejected.")
 	descQuota       = itemDesc("muster_item_quota", "Quota of the item, in the unit of its charge way.")
 	descLimit       = itemDesc("muster_item_limit", "Quota plus tolerance. At this value, devices get error 120.")
-	descSeats       = itemDesc("muster_item_seats", "Devices that hold a seat; for scan and page items, devices with a valid grant.")
+	descSeats       = itemDesc("muster_item_seats", "Seats, instances or tokens that are held; for scan and page items, devices with a valid grant.")
 	descSpent       = itemDesc("muster_item_overuse_slots", "Device-slots or instance-slots drawn from the overuse budget; only for items that count by slot.")
 	descDisputed    = itemDesc("muster_item_disputed", "Scans or pages above the ceiling of a device, until the operator decides; only for scan and page items.")
 	descSetAside    = itemDesc("muster_item_set_aside", "Scans or pages that devices may have used and not reported yet; only for items with a Credit.")
@@ -60,6 +60,10 @@ var (
 	descRenewed = itemDesc("muster_item_renewed", "Always 1; only for items that another item fully replaces at their end.")
 	descSupply  = itemDesc("muster_item_supply_used_ratio",
 		"The used share of all quotas, or overuse budgets, that serve the item's requests; only for items that share requests with other items.")
+
+	descTokens = prometheus.NewDesc("muster_item_module_tokens",
+		"Tokens that devices hold for a module (none: programs without modules); only for token pools.",
+		[]string{"item", "module"}, nil)
 
 	descProjectUses  = projectDesc("muster_project_item_uses", "Scans or pages of the item that came through the project.")
 	descProjectSeats = projectDesc("muster_project_item_seats", "Seats of the item that devices hold through the project.")
@@ -121,7 +125,7 @@ func (c *collector) Describe(ch chan<- *prometheus.Desc) {
 		descDecisions, descItem, descUses, descQuota, descLimit, descSeats, descSpent, descBudget, descDisputed, descSetAside, descNotReported, descExpiry, descEnd,
 		descUsed, descPeriodEnd, descSurplus, descWaiting, descWaits, descGivenUp, descWaited,
 		descProjectUses, descProjectSeats, descMet, descEvaluated, descDeliveries, descUndelivered,
-		descSuspended, descRenewed, descSupply,
+		descSuspended, descRenewed, descSupply, descTokens,
 	} {
 		ch <- d
 	}
@@ -140,6 +144,9 @@ func (c *collector) Collect(ch chan<- prometheus.Metric) {
 	succession := cat.SuccessionAt(now)
 	for _, item := range c.Selection.items(cat) {
 		collectItem(item, ch)
+		for module, n := range cat.HeldTokens(item) {
+			ch <- prometheus.MustNewConstMetric(descTokens, prometheus.GaugeValue, float64(n), item.Name(), module)
+		}
 		collectCover(item, succession.Of(item), ch)
 		if n := cat.Surplus(item, now); n > 0 {
 			ch <- prometheus.MustNewConstMetric(descSurplus, prometheus.GaugeValue, float64(n), item.Name())

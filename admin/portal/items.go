@@ -2,6 +2,7 @@ package portal
 
 import (
 	"cmp"
+	"maps"
 	"net/http"
 	"slices"
 	"strconv"
@@ -136,6 +137,27 @@ func (p *itemPage) PeriodStatistics() string {
 	u := &p.Item.Usage
 	return pages.Query("item", p.Item.Name, "zone", "UTC",
 		"from", u.PeriodFrom.Format(time.DateOnly), "to", u.PeriodTo.AddDate(0, 0, -1).Format(time.DateOnly))
+}
+
+// moduleRow is a module of a token pool.
+type moduleRow struct {
+	Module, Name string
+	Cost         uint16 // 0: a revision has removed it
+	Held         uint64
+}
+
+// Modules are those of a token pool, by name.
+func (p *itemPage) Modules() (rows []moduleRow) {
+	held := p.Item.Usage.Tokens
+	for _, module := range slices.Sorted(maps.Keys(held)) {
+		rows = append(rows, moduleRow{module, itemwords.Module(module), p.Item.Tokens[module], held[module]})
+	}
+	return rows
+}
+
+// TokenStatistics is the query of the statistics for the modules of a token pool.
+func (p *itemPage) TokenStatistics() string {
+	return pages.Query("measure", "tokens", "item", p.Item.Name)
 }
 
 func showItem(x *pageRequest) error {

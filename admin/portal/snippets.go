@@ -8,6 +8,7 @@ import (
 
 	"muster/admin"
 	"muster/internal/web/pages"
+	"muster/license"
 )
 
 // snippet is a whole program that uses a license key.
@@ -23,7 +24,7 @@ type sample struct {
 	VendorKey  string // the one word of the public key file
 	Product    string
 	Version    uint16 // 0: the item is for all versions
-	Module     string // empty for an item without modules
+	Module     string // empty for an item without modules, and for a product with add-ons
 }
 
 // tutorialSample gives the programs as docs/start/developer.md prints them. The tests of the SDKs run those.
@@ -40,7 +41,8 @@ func sampleOf(x *pageRequest, licenseKey string, first *itemRow) (s sample, err 
 	if len(first.Versions) > 0 {
 		s.Version = slices.Max(first.Versions)
 	}
-	if len(first.Modules) > 0 {
+	needsFeature := first.DependsOn != "" || first.Tokens != nil || slices.Contains(first.Modules, license.NoModule)
+	if len(first.Modules) > 0 && !needsFeature {
 		s.Module = first.Modules[0]
 	}
 	s.VendorKey, err = vendorKeyOf(x, first.LicenseID)

@@ -20,7 +20,7 @@ func (p *Portal) statisticRoutes() []route {
 
 // statisticsQuery holds the parameters of a statistic, under the names of the form.
 type statisticsQuery struct {
-	Measure       string // uses, devices, concurrency, authorizations, denials
+	Measure       string // uses, devices, concurrency, tokens, authorizations, denials
 	Project, Item string
 	Days          string // 7, 30, 90, all, range
 	From, To      string // days, of a range
@@ -55,7 +55,7 @@ type statisticRow struct {
 
 // accumulates says whether a measure can be added up over days: devices are, as
 // those that came for the first time.
-func accumulates(measure string) bool { return measure != "concurrency" }
+func accumulates(measure string) bool { return measure != "concurrency" && measure != "tokens" }
 
 // byZone says whether a measure is had by days of any zone: distinct devices are counted
 // by days of UTC.
@@ -132,11 +132,23 @@ func showStatistics(x *pageRequest) error {
 // scope chooses a project where the measure needs one and none is given.
 func (d *statisticsPage) scope() {
 	a := &d.Asked
+	if a.Measure == "tokens" && !d.HasTokens() { // another item or a project was selected
+		a.Measure = "concurrency"
+	}
 	if a.Project == "" && a.NeedsProject() && len(d.Projects) > 0 {
 		a.Project = d.Projects[max(slices.IndexFunc(d.Projects, func(p admin.Project) bool { return p.Default }), 0)].ID
 		a.Chosen = a.Project
 	}
 }
+
+// HasTokens reports whether a token pool is selected as a whole.
+func (d *statisticsPage) HasTokens() bool {
+	isPool := func(item itemRow) bool { return item.Name == d.Asked.Item && item.Tokens != nil }
+	return d.Asked.Project == "" && slices.ContainsFunc(d.Items, isPool)
+}
+
+// Accumulates reports whether the measure can be added up over days.
+func (a statisticsQuery) Accumulates() bool { return accumulates(a.Measure) }
 
 // Narrowed names the project that was chosen, "" if it is not the only one.
 func (d *statisticsPage) Narrowed() string {
@@ -271,6 +283,9 @@ func (d *statisticsPage) tiles(x *pageRequest, s *admin.Statistics) error {
 		if ever.OveruseSlots > 0 {
 			add("Overuse units used", words.Number(ever.OveruseSlots), "all time")
 		}
+	case "tokens":
+		add("Most for one module", most, when)
+		add("Quota", words.Number(d.quota()), "")
 	case "authorizations":
 		add("In this period", total, "")
 		add("All time", words.Number(ever.Authorizations), "")
@@ -326,7 +341,7 @@ func peak(s *admin.Statistics) (most uint64, when string) {
 			if s.Measure == "devices" && i > 0 { // new devices are among the devices
 				break
 			}
-			if s.Measure == "concurrency" { // of one item, or of several that have their own quotas
+			if s.IsPeak() { // of one item or module, or of several that have their own peaks
 				n = max(n, s.Series[i].Values[t])
 				continue
 			}
@@ -345,7 +360,7 @@ func peak(s *admin.Statistics) (most uint64, when string) {
 // chartOf draws a statistic, nil if there is nothing to draw. All pages show its lines in the same order.
 func (x *pageRequest) chartOf(s *admin.Statistics) *pages.Chart {
 	c := &pages.Chart{Kind: "bars", Grain: s.Grain, Zone: s.Zone, Times: s.Times}
-	if s.Accumulated || s.Measure == "concurrency" {
+	if s.Accumulated || s.IsPeak() {
 		c.Kind = "line"
 	}
 	for i := range s.Times {

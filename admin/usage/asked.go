@@ -23,7 +23,7 @@ var mismatches = map[engine.Code]mismatch{
 	protocol.EditionMismatch:    {"edition", func(i *catalog.Item) []string { return []string{i.Edition} }},
 	protocol.DeploymentMismatch: {"deployment type", func(i *catalog.Item) []string { return []string{i.Deployment} }},
 	protocol.ChargeWayMismatch:  {"charge way", func(i *catalog.Item) []string { return []string{i.ChargeWay.String()} }},
-	protocol.NothingFits:        {"modules", func(i *catalog.Item) []string { return i.Modules }},
+	protocol.NothingFits:        {"modules", func(i *catalog.Item) []string { return i.NamedModules() }},
 	protocol.DomainMismatch:     {"domain", func(i *catalog.Item) []string { return i.Domains }},
 	protocol.ValidationMismatch: {"process name or application id", nil},
 }
@@ -41,6 +41,8 @@ func askedText(cat *catalog.Catalog, x *engine.Refusal) string {
 	switch {
 	case x.FromRecords, !mismatched && x.Asked == "", x.Code == protocol.NothingFits && x.Item == 0:
 		return ""
+	case x.Code == protocol.MoreThanQuota && cat.ItemAt(x.Item) != nil && cat.ItemAt(x.Item).IsTokenPool():
+		return "asked for more tokens than it can have at a time"
 	case x.Code == protocol.MoreThanQuota:
 		return "asked for " + x.Asked + " instances"
 	case !mismatched:

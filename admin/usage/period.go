@@ -137,7 +137,7 @@ func (s *span) fold(lines []engine.Series) {
 			for at := int64(s.first+uint32(j)) * s.grain.Seconds(); day+1 < len(s.times) && at >= s.times[day+1]; {
 				day++
 			}
-			if s.measure == engine.Concurrency {
+			if s.measure.IsPeak() {
 				values[day] = max(values[day], v)
 			} else {
 				values[day] += v

@@ -38,6 +38,7 @@ type Record struct {
 	Item    string    `json:"item,omitempty"`   // the item, as LicenseId/ItemId
 	Slot    time.Time `json:"slot,omitzero"`    // the beginning of the 3 minutes in which a report's first use happened
 	Count   uint32    `json:"count,omitempty"`  // scans or pages of a report, instances of a check-in
+	Tokens  bool      `json:"tokens,omitempty"` // the check-in is for a token pool, and count is all that the device then held
 	Module  string    `json:"module,omitempty"` // the module that a report names; missing if it has several
 	Code    int       `json:"code,omitempty"`   // the error code of a refusal, such as 120
 	State   string    `json:"state,omitempty"`  // for a report: disputed, or rejected after it was counted
@@ -171,7 +172,7 @@ func recordView(cat *catalog.Catalog, project string, kind engine.RecordKind, re
 		view.Device = license.UUID(rec.UUID).String()
 	}
 	if item := cat.ItemAt(rec.Item); item != nil {
-		view.Item = item.Name()
+		view.Item, view.Tokens = item.Name(), kind == engine.AuthorizationRecords && item.IsTokenPool()
 	}
 	if kind == engine.ReportRecords {
 		if rec.Module != engine.SeveralModules {

@@ -11,6 +11,7 @@ import (
 	"muster/engine"
 	"muster/engine/catalog"
 	"muster/internal/forecast"
+	"muster/internal/itemwords"
 	"muster/internal/web"
 	"muster/internal/words"
 )
@@ -82,6 +83,9 @@ type ItemReport struct {
 	MostInPeriod uint64 `json:"mostInPeriod,omitempty"`
 	Queue        *Waits `json:"queue,omitempty"` // the waiting for seats; missing if no device waited [WAIT-1]
 
+	// The most tokens that each module of a token pool held at a time. The peaks may lie at different times [MOD-3].
+	Tokens map[string]uint64 `json:"tokens,omitempty"`
+
 	Earlier *uint64 `json:"earlier,omitempty"` // the field used, for the period before the previous one
 	// NotKnown names the fields whose history is lost in part: used, before, earlier, mostInPeriod, queue, rejected,
 	// notReported, refused or suggested. They are missing, or not reliable [SOLD-5].
@@ -148,6 +152,14 @@ func (r *ItemReport) NeededText() string {
 		text += fmt.Sprintf(", on %d items together", r.SharedBy)
 	}
 	return text
+}
+
+// TokensText is Tokens in words; "" if there are none.
+func (r *ItemReport) TokensText() string {
+	if len(r.Tokens) == 0 {
+		return ""
+	}
+	return "most tokens at a time: " + itemwords.TokensByModule(r.Tokens)
 }
 
 // Period is the time that a report covers.

@@ -39,7 +39,25 @@ func (m *reportRows) read(r *Reader, i *catalog.Item) {
 		f.uses = r.usesNeed(f.past)
 	}
 	f.refused, f.projects = r.shortages(i, m.Period, f.seats), m.readProjects(r, f.past)
+	if i.IsTokenPool() {
+		f.tokens = r.mostTokens(i, m.begin(i, 0), dayAt(m.to))
+	}
 	r.AfterTurn(func() { m.add(f, r.titles()(i)) })
+}
+
+// mostTokens is the peak of each module of a token pool, from one day until the day before another.
+func (r *Reader) mostTokens(i *catalog.Item, from, to uint32) map[string]uint64 {
+	most, last := map[string]uint64{}, min(to-1, r.today())
+	if from > last {
+		return nil
+	}
+	days := span{scope: engine.Scope{Item: i.Ordinal}, measure: engine.Tokens, grain: engine.Day, first: from, last: last}
+	for _, line := range r.series(days) {
+		if peak := highest(line.Values); peak > 0 {
+			most[moduleName(r.cat, line.Module)] = peak
+		}
+	}
+	return most
 }
 
 // itemFacts are what is read of an item for its row.
@@ -50,6 +68,7 @@ type itemFacts struct {
 	seats    *demand
 	uses     *usesNeed
 	projects []ProjectUse
+	tokens   map[string]uint64
 }
 
 func (m *reportRows) add(f itemFacts, title string) {
@@ -63,6 +82,9 @@ func (m *reportRows) add(f itemFacts, title string) {
 	m.addUse(&row, p)
 	row.UsedText = row.Shown("used", row.useText(i, row.Used))
 	row.setProjects(i, f.projects)
+	if row.Known("used") {
+		row.Tokens = f.tokens
+	}
 	row.Before, row.Earlier = m.usedBefore(&row, p, "before", 1), m.usedBefore(&row, p, "earlier", 2)
 	m.addMostInPeriod(&row, p)
 	row.addRefused(f.refused)

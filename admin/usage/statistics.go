@@ -45,7 +45,7 @@ func (s *Statistics) Known(i int) bool {
 
 // DataLine is one line of a statistic.
 type DataLine struct {
-	// The module for uses, the error code for denials, the item for a project's concurrency, and otherwise the measure.
+	// The module for uses and tokens, the error code for denials, the item for a project's concurrency, and otherwise the measure.
 	// Only the modules that a license lists are counted separately; all other uses are under "(none)".
 	Name   string   `json:"name"`
 	Text   string   `json:"text,omitempty"` // what the error code means
@@ -61,7 +61,7 @@ type DataLine struct {
 var measures = map[string]engine.Measure{
 	"uses": engine.Uses, "devices": engine.Devices, "new-devices": engine.NewDevices,
 	"concurrency": engine.Concurrency, "authorizations": engine.Authorizations, "denials": engine.Denials,
-	"rejected": engine.Rejected, "not-reported": engine.NotReported,
+	"rejected": engine.Rejected, "not-reported": engine.NotReported, "tokens": engine.Tokens,
 }
 
 var grains = map[string]engine.Grain{"slot": engine.Slot, "hour": engine.Hour, "day": engine.Day}
@@ -194,7 +194,7 @@ func spanOf(cat *catalog.Catalog, q url.Values, now int64) (s span, err error) {
 	var ok bool
 	if s.measure, ok = measures[cmp.Or(q.Get("measure"), "uses")]; !ok {
 		return s, web.BadParameter("measure", q.Get("measure"),
-			"uses, devices, new-devices, concurrency, authorizations, denials, rejected or not-reported")
+			"uses, devices, new-devices, concurrency, tokens, authorizations, denials, rejected or not-reported")
 	}
 	if s.grain, ok = grains[cmp.Or(q.Get("grain"), "day")]; !ok {
 		return s, web.BadParameter("grain", q.Get("grain"), "day, hour or slot")
@@ -217,6 +217,11 @@ func spanOf(cat *catalog.Catalog, q url.Values, now int64) (s span, err error) {
 		return s, web.BadParameter("zone", q.Get("zone"), "UTC: distinct devices are counted by days of UTC")
 	case daily && s.grain != engine.Day:
 		return s, web.BadParameter("grain", q.Get("grain"), "day: distinct devices are counted by day")
+	case s.measure == engine.Tokens && (s.scope.Item == 0 || s.scope.Project != 0):
+		return s, web.RefuseField(http.StatusBadRequest, "bad-parameter", "item",
+			"tokens are counted for a token pool as a whole: give its item, and no project")
+	case s.measure == engine.Tokens && s.grain == engine.Slot:
+		return s, web.BadParameter("grain", q.Get("grain"), "day or hour: tokens are counted by these")
 	case (daily || s.measure == engine.Concurrency) && s.scope == engine.Scope{}:
 		return s, web.RefuseField(http.StatusBadRequest, "bad-parameter", "project", "%s is counted for a project or an item: give one of them", q.Get("measure"))
 	}
@@ -252,13 +257,13 @@ func ScopeOf(cat *catalog.Catalog, q url.Values) (s engine.Scope, err error) {
 func dataLine(cat *catalog.Catalog, name string, m engine.Measure, s *engine.Series, accumulated bool) DataLine {
 	line := DataLine{Name: name, Values: s.Values}
 	switch m {
-	case engine.Uses:
+	case engine.Uses, engine.Tokens:
 		line.Name, line.Number = moduleName(cat, s.Module), uint32(s.Module)
 	case engine.Denials:
 		line.Name, line.Text, line.Number = strconv.Itoa(int(s.Code)), codeText(s.Code), uint32(s.Code)
 	}
 	for i, v := range line.Values {
-		if m == engine.Concurrency {
+		if m.IsPeak() {
 			line.Total = max(line.Total, v)
 			continue
 		}
@@ -271,7 +276,9 @@ func dataLine(cat *catalog.Catalog, name string, m engine.Measure, s *engine.Ser
 }
 
 // hasSeveralLines reports whether a measure has a line for each module or code. Empty ones are then left out.
-func hasSeveralLines(m engine.Measure) bool { return m == engine.Uses || m == engine.Denials }
+func hasSeveralLines(m engine.Measure) bool {
+	return m == engine.Uses || m == engine.Tokens || m == engine.Denials
+}
 
 // codeText is what a code means, without its number.
 func codeText(code engine.Code) string {
@@ -282,16 +289,16 @@ func codeText(code engine.Code) string {
 // noModule names uses that were reported for no module in particular.
 const noModule = "(none)"
 
+// IsPeak says whether the values are the most at a time, which don't add up over days or lines.
+func (s *Statistics) IsPeak() bool { return measures[s.Measure].IsPeak() }
+
 // HasUnlistedModules says whether some uses were counted without a module.
 func (s *Statistics) HasUnlistedModules() bool {
 	return slices.ContainsFunc(s.Series, func(line DataLine) bool { return line.Name == noModule })
 }
 
 func moduleName(cat *catalog.Catalog, ordinal uint16) string {
-	if ordinal == 0 || int(ordinal) >= len(cat.Modules) {
-		return noModule
-	}
-	return cat.Modules[ordinal]
+	return cmp.Or(cat.ModuleName(ordinal), noModule)
 }
 
 // ItemNamed is the item that a field of a request names, by its id or its name.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"muster/engine/catalog"
+	"muster/internal/itemwords"
 	"muster/internal/web"
 )
 
@@ -75,6 +76,8 @@ func (s *Statistics) Label(line *DataLine, itemTitle func(name string) string) s
 		return "no module"
 	case s.Measure == "uses":
 		return line.Name
+	case s.Measure == "tokens":
+		return itemwords.Module(line.Name)
 	case measureLabels[line.Name] != "":
 		return measureLabels[line.Name]
 	}

@@ -51,6 +51,9 @@ func (p *Project) leavesToBase(i *Item, in *protocol.CheckIn) bool {
 	return slices.ContainsFunc(p.Items, func(base *Item) bool { return base.NamesBase() && base.Name() == name })
 }
 
+// ModuleName is the name of a module's ordinal, "" if there is none.
+func (c *Catalog) ModuleName(ordinal uint16) string { return at(c.Modules, uint32(ordinal)) }
+
 // AddModule makes the number of tokens that a module holds, and shows it to readers.
 func (u *Usage) AddModule(ordinal uint16) *atomic.Uint64 {
 	tokens := new(atomic.Uint64)
@@ -69,7 +72,7 @@ func (c *Catalog) HeldTokens(i *Item) map[string]uint64 {
 		held[module] = 0
 	}
 	for ordinal, tokens := range i.Usage.modules.Range {
-		module, n := at(c.Modules, uint32(ordinal.(uint16))), tokens.(*atomic.Uint64).Load()
+		module, n := c.ModuleName(ordinal.(uint16)), tokens.(*atomic.Uint64).Load()
 		if module != "" && n > 0 {
 			held[module] = n
 		}

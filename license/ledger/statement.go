@@ -99,7 +99,8 @@ func (i *Item) daysOf(total string) *[]DayCount {
 type Use struct {
 	Project string // id; "-" for all, of a peak
 	Module  string // "" for none in particular
-	// Peak says that the days have the most seats in use at a time, and not scans or pages.
+	// Peak says that the days have the most seats in use at a time, and not scans or pages. With a module, they are
+	// its tokens of a token pool.
 	Peak  bool
 	Total uint64 // scans or pages since the beginning; of a peak, the highest of the days
 	First int64  // day of Days[0], counted from 1970-01-01
@@ -162,6 +163,19 @@ type ItemView struct {
 	Partial   bool      `json:"partial,omitempty"` // the field used may be too low, because some days are not known
 }
 
+// Tokens are the most that each module of a token pool held at a time; nil for other items [MOD-3].
+func (i ItemView) Tokens() (most map[string]uint64) {
+	for _, u := range i.Uses {
+		if u.Peak && u.Module != "" {
+			if most == nil {
+				most = map[string]uint64{}
+			}
+			most[u.Module] = u.Total
+		}
+	}
+	return most
+}
+
 // UsedText is Used in words: "120", "at least 120" or "not known".
 func (i ItemView) UsedText() string {
 	switch {
@@ -191,7 +205,7 @@ func (i ItemView) Licensed() string {
 type UseView struct {
 	Project string    `json:"project"`          // the project's id; "-" for all projects
 	Module  string    `json:"module,omitempty"` // the module that was used; missing for none in particular
-	Peak    bool      `json:"peak"`             // the numbers are seats in use at a time, not scans or pages
+	Peak    bool      `json:"peak"`             // the numbers are seats, or a module's tokens, in use at a time, not scans or pages
 	Total   uint64    `json:"total"`            // the sum since the beginning; for a peak, the highest day
 	From    time.Time `json:"from"`             // the beginning of the first day
 	Days    []uint64  `json:"days"`             // one number for each day, at most 400

@@ -42,7 +42,7 @@ func (w *world) judgeUse() {
 	}
 	for _, p := range w.programs() {
 		loan := p.borrowed
-		if loan == nil || p.app == nil || time.Now().Unix() >= loan.ActiveUntil {
+		if loan == nil || p.app == nil || p.blocked || time.Now().Unix() >= loan.ActiveUntil {
 			continue
 		}
 		if p.grant == nil || p.grant.ActiveUntil < loan.ActiveUntil {

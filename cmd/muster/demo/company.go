@@ -106,6 +106,10 @@ func purchases(seats, scans string, now time.Time) []purchase {
 			{"ItemId": "pages", "Description": "Delivery notes", "Product": "DocumentReader", "Modules": "ocr",
 				"ChargeWay": "page", "Quota": "5000000", "Every": "month"},
 		}},
+		{"100006", office, "load-studio", "Load Studio", "floating", inDays(365 - historyDays), []terms{
+			{"ItemId": "tokens", "Description": "Load Studio", "Product": "LoadStudio", "Borrow": "14d",
+				"ChargeWay": "concurrent-instance", "Quota": "40", "Tokens": "Packing=8, Forecast=5, Viewer=1"},
+		}},
 	}
 }
 
@@ -192,6 +196,12 @@ func (c *company) addDesks() {
 		}
 		d := add(name+"-laptop", "100002/planner", "RoutePlanner", &planner{from: c.at(first, i), until: c.now, borrows: i == 0}, "routes")
 		d.offline, d.waits = i == 0, first > 0
+	}
+	// A token pool with room for all its workstations.
+	for i, module := range []string{"Packing", "Packing", "Forecast", "Forecast", "Viewer", "Viewer", "Viewer"} {
+		d := add(fmt.Sprintf("studio-workstation-%d", i+1), "100006/tokens", "LoadStudio",
+			&planner{from: c.at(0, i), until: c.now}, module)
+		d.use.Modules = d.modules
 	}
 	// The sixth PC came two days ago, and finds no seat.
 	for i, first := range []int{0, 0, 0, 20, 55, historyDays - 2} {

@@ -107,6 +107,7 @@ func showDevice(t *table, d *admin.Device) {
 	t.row("SEAT ON", "STATE", "PROJECT", "ACTIVE UNTIL", "LAST USE")
 	for _, s := range d.Seats {
 		t.row(s.Item, seatState(&s), s.Project, s.ActiveUntil, lastUse(s.LastUse))
+		showModules(t, s.Modules)
 		if s.Held && s.Freed && s.Freeing == engine.FreeingCounted {
 			t.line("  to have it free now, free it once more; that counts against FreeCap")
 		}
@@ -116,6 +117,12 @@ func showDevice(t *table, d *admin.Device) {
 		if s.SetAside+s.NotReported > 0 {
 			t.line("  %d set aside, %d not reported", s.SetAside, s.NotReported)
 		}
+	}
+}
+
+func showModules(t *table, modules admin.HeldModules) {
+	if len(modules) > 0 {
+		t.line("  %s", modules)
 	}
 }
 

@@ -88,6 +88,7 @@ func (a *connection) seatsCommand() *cobra.Command {
 					Held: true, Freed: h.Freed, Surplus: h.Surplus, BorrowedUntil: h.BorrowedUntil, LicensedUntil: h.LicensedUntil,
 					IdleSeconds: h.IdleSeconds,
 				}))
+				showModules(t, h.Modules)
 			}
 		})
 	})
@@ -108,6 +109,9 @@ func (a *connection) queueCommand() *cobra.Command {
 			t.row("POSITION", "DEVICE", "LABEL", "PROJECT", "SEATS", "SINCE", "GIVES UP")
 			for _, w := range queue.Devices {
 				t.row(w.Position, w.Device, w.Label, w.Project, w.Seats, w.Since, w.Until)
+				if w.Module != "" {
+					t.line("  %s", w.Needs())
+				}
 			}
 		})
 	})
@@ -280,6 +284,9 @@ func showUse(t *table, i *admin.Item) {
 		}
 	}
 	t.row("held", i.Usage.Held)
+	if held := itemwords.TokensByModule(i.Usage.Tokens); held != "" {
+		t.row("held by module", held)
+	}
 	t.row("authorizations", i.Usage.Authorizations)
 	t.row("reports", i.Usage.Reports)
 	t.row("projects", i.Projects)

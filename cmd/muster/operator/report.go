@@ -98,6 +98,9 @@ func showReportNotes(t *table, i *admin.ItemReport) {
 	if i.Needed > 0 {
 		t.line("%s: %s", i.Item, i.NeededText())
 	}
+	if len(i.Tokens) > 0 {
+		t.line("%s: %s", i.Item, i.TokensText())
+	}
 	if i.Revised {
 		t.line("%s: the license was revised after the period began; the quota is the current one", i.Item)
 	}

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -24,6 +25,7 @@ func (a *connection) freeSeatsCommand() *cobra.Command {
 		Use:   "seats",
 		Short: "Show how many seats are free, and who has them",
 		Long: `Show the quota of each item of a project, and how much of it is in use, free and waited for.
+For a token pool, it shows the tokens of each module.
 It needs only the project's license key, and takes no seat. With --json, it suits a scheduler.
 
 Names are shown if the operator allows it: muster project edit PROJECT --show-holders --device-labels`,
@@ -55,17 +57,35 @@ func writeSeats(out io.Writer, list *sdk.SeatList) error {
 	w := terminal.NewTable(out)
 	for _, it := range list.Items {
 		fmt.Fprintf(w, "%s (%s): %s\n", cmp.Or(it.Description, it.Product), it.Name, seatWords(&it))
+		for _, m := range it.Modules {
+			fmt.Fprintf(w, "  %s\t%s in use, %d per device\n",
+				itemwords.Module(m.Name), words.Plural(m.Held, "token", "tokens"), m.Cost)
+		}
 		for _, h := range it.Holders {
-			fmt.Fprintf(w, "  %s\t%s\n", cmp.Or(h.Label, "(no label)"), words.Plural(h.Seats, "seat", "seats"))
+			fmt.Fprintf(w, "  %s\t%s\n", cmp.Or(h.Label, "(no label)"), holderWords(&h))
 		}
 	}
 	return w.Flush()
+}
+
+func holderWords(h *sdk.Holder) string {
+	if len(h.Modules) == 0 {
+		return words.Plural(h.Seats, "seat", "seats")
+	}
+	names := make([]string, len(h.Modules))
+	for i, name := range h.Modules {
+		names[i] = itemwords.Module(name)
+	}
+	return words.Plural(h.Seats, "token", "tokens") + " for " + strings.Join(names, ", ")
 }
 
 func seatWords(it *sdk.ItemSeats) string {
 	terms := license.Item{ChargeWay: it.ChargeWay, Quota: it.Quota}
 	if it.HasSeats() { // the server does not say whether users or devices hold them, and these words fit both
 		terms.ChargeWay = license.ConcurrentDevice
+	}
+	for _, m := range it.Modules {
+		terms.Tokens = append(terms.Tokens, license.ModuleCost{Module: m.Name, Tokens: uint16(m.Cost)})
 	}
 	gauge := itemwords.StatusOf(&terms, itemwords.Facts{Used: it.Used, Waiting: it.Waiting}).Gauge
 	switch {

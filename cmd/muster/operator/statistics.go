@@ -51,7 +51,7 @@ func (a *connection) statisticsCommand() *cobra.Command {
 		})
 	})
 	f := cmd.Flags()
-	f.String("measure", "uses", "uses (scans or pages), devices, new-devices, concurrency, authorizations or denials")
+	f.String("measure", "uses", "uses (scans or pages), devices, new-devices, concurrency, tokens, authorizations or denials")
 	f.String("grain", "day", "day, hour or slot (three minutes)")
 	f.String("project", "", "only this project, by its id or name")
 	f.String("item", "", "only this item, LicenseId/ItemId")
@@ -104,7 +104,7 @@ func showStatistics(t *table, v *admin.Statistics) {
 // summaryRow has the sum of each line, or its peak where a sum would count the same devices again.
 func summaryRow(v *admin.Statistics) []any {
 	name := "total"
-	if v.Measure == "devices" || v.Measure == "concurrency" {
+	if v.Measure == "devices" || v.IsPeak() {
 		name = "peak"
 	}
 	row := []any{name}

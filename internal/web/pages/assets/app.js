@@ -392,6 +392,7 @@
       Object.entries(change.counts || {}).forEach(([name, value]) => live.set("counts " + name, value));
       Object.entries(change.items || {}).forEach(([item, usage]) => {
         Object.entries(usage).forEach(([name, value]) => live.set(item + " " + name, value));
+        Object.entries(usage.tokens || {}).forEach(([module, value]) => live.set(`${item} tokens ${module}`, value));
       });
       showLive(document);
       if (change.state) showState(change.state);
