@@ -1,11 +1,14 @@
 package engine
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"muster/engine/catalog"
+	"muster/license"
 	"muster/protocol"
 )
 
@@ -67,6 +70,41 @@ func TestSeatListComesInPages(t *testing.T) { // [TOOL-2]
 		equal(t, name+" on the second page", len(rest.Items)+len(rest.Holders), 1)
 		equal(t, "the page after the "+name, rest.Next, 0)
 	}
+}
+
+func TestSeatListHasTheModulesOfAPool(t *testing.T) { // [TOOL-2] [MOD-3]
+	b := newBed(t)
+	p := b.imported("1", tokenPool())
+	b.editProject(p, catalog.ProjectEdit{ShowHolders: new(true)})
+	d := b.device(p)
+	d.start(wantModules())
+	d.start(wantModules("FEA"))
+	items, holders := overTheWire(t, b.seatList(p, 0, 0)).Items, overTheWire(t, b.seatList(p, 1, 0)).Holders
+	equal(t, "the modules", fmt.Sprint(items[0].Modules), "[{none 2 2} {CFD 8 0} {FEA 5 5}]")
+	equal(t, "the holder's tokens and modules", fmt.Sprint(holders[0].Seats, holders[0].Modules), fmt.Sprint(7, 0b101))
+}
+
+func TestListOfTheLargestPoolsFitsARecord(t *testing.T) { // [TOOL-2]
+	var costs []string
+	for n := range license.ListMax {
+		costs = append(costs, fmt.Sprintf("%032d=1000", n))
+	}
+	b := newBed(t)
+	pool := tokenPool("Tokens", strings.Join(costs, ", "), "Description", strings.Repeat("𝒜", 200))
+	p := b.imported("1", slices.Repeat([][]string{pool}, protocol.SeatsMax)...)
+	a := b.seatList(p, 0, 0)
+	if size := len(protocol.AppendAnswer(nil, &a)); size > protocol.MaxRecord/2 || overTheWire(t, a).Next == 0 {
+		t.Errorf("the first page has %d bytes and %d items", size, len(a.Seats.Items))
+	}
+}
+
+func overTheWire(t *testing.T, sent protocol.Answer) *protocol.SeatList {
+	t.Helper()
+	var got protocol.Answer
+	if _, err := protocol.DecodeAnswer(protocol.AppendAnswer(nil, &sent), &got); err != nil {
+		t.Fatal(err)
+	}
+	return got.Seats
 }
 
 func TestSeatListsAreLimitedPerSecond(t *testing.T) { // [TOOL-2]
