@@ -9,7 +9,7 @@ import (
 type match struct {
 	item  *catalog.Item
 	holds bool // the client holds an active seat on it
-	need  need
+	need  need // of the check-in that is granted
 	shortage
 	// moving are the items whose seats come along from another machine, see isCopy.
 	moving    []uint32
@@ -94,7 +94,7 @@ func (c *Core) find(p *catalog.Project, d *Decision, seats *clientSeats, stream 
 			at = catalog.StageQuota
 		}
 		if why.code != protocol.OK && at > furthest || why.cause == protocol.CauseIdle {
-			m, furthest = match{item: item, need: n, shortage: why}, at
+			m, furthest = match{item: item, shortage: why}, at
 		}
 	}
 	if best.item != nil && best.borrowed >= longest { // a refusal leaves the device its longer loan

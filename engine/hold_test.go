@@ -256,6 +256,13 @@ func TestPoolsWaitForAllNodes(t *testing.T) { // [HA-13]
 	equal(t, "the instances of a seat from before the upgrade", b.held(1), 20)
 }
 
+func TestPartialProbeNeedsNoModuleOrDay(t *testing.T) {
+	b := newBed(t)
+	p := b.imported("1", tokenPool("Tokens", "CFD=8", "UpdatesUntil", "2026-12-31", "Undated", "refused"))
+	a := b.device(p).send(protocol.Request{Kind: protocol.KindProbe, CheckIn: &protocol.CheckIn{Partial: true}})
+	equal(t, "the verdict", a.Code, protocol.OK)
+}
+
 func TestPoolHasNoDeviceLicenses(t *testing.T) {
 	b := newBed(t)
 	p := b.imported("1", tokenPool("Borrow", "14d"))

@@ -88,6 +88,9 @@ func (i *Item) complete(in protocol.CheckIn) *protocol.CheckIn {
 	if in.Version == 0 && len(i.Versions) > 0 {
 		in.Version = uint32(i.Versions[0])
 	}
+	if len(in.Modules) == 0 && i.IsTokenPool() && !i.NamesBase() && !i.IsAddOn() {
+		in.Modules = [][]byte{[]byte(i.Modules[0])}
+	}
 	if in.Released == 0 && i.UndatedRefused {
 		in.Released = 1
 	}

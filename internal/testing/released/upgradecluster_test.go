@@ -42,9 +42,11 @@ func TestUpgrade(t *testing.T) {
 	for node := range c.Servers {
 		u.restartNode(node, fleet, func() error { return u.Servers[node].Stop(30 * time.Second) })
 		u.work(node, fleet)
+		u.usesHolds(node, node == last)
 		if node < last {
 			u.restartNode(node, fleet, func() error { u.Servers[node].Kill(); return nil })
 			u.work(last, fleet) // the old program
+			u.usesHolds(last, false)
 		}
 		u.agrees(fleet)
 	}
