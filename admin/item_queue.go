@@ -30,7 +30,7 @@ type Waiter struct {
 	Until    time.Time    `json:"until"`            // when it gives up
 }
 
-// Needs is what the device waits for, in words; "" for one seat.
+// Needs describes the tokens or instances that the device waits for. It is "" for one seat.
 func (w Waiter) Needs() string {
 	switch {
 	case w.Module != "":

@@ -17,7 +17,7 @@ func (c *Core) keepsHolds(item *catalog.Item) bool {
 		item.ChargeWay == license.ConcurrentInstance && c.cluster.agreed >= catalog.LevelHolds && c.strict(item)
 }
 
-// need is what a check-in asks of an item, together with what its client has there.
+// need combines a check-in's request for an item with the client's seat on it.
 type need struct {
 	seats uint64 // the weight of the client's seat after a grant
 	own   *seat  // that the client holds; nil: none

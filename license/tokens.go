@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// NoModule stands in Modules and Tokens for a program that asks for no module [MOD-1]. Released servers and SDKs take it
-// for the name of a module, so they refuse all others.
+// NoModule is the entry of Modules and Tokens for a program that asks for no module [MOD-1]. Released servers and SDKs
+// read it as the name of a module, so they refuse all others.
 const NoModule = "none"
 
 // TokensMax is the most that all modules of a token pool can cost together.

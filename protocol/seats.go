@@ -104,7 +104,7 @@ func (c *cursor) moduleSeats() (list []ModuleSeats) {
 
 func (c *cursor) text(field string) string { return string(c.blob(MaxRecord, field)) }
 
-// rows reads a list of arrays that have some required fields. read is told how many further ones an array has, and
+// rows reads a list of arrays that have some required fields. read gets the number of further fields, and
 // returns how many of these it has read. The rest is skipped.
 func (c *cursor) rows(field string, most, required int, read func(further int) int) {
 	n := c.array(field)

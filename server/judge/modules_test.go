@@ -47,7 +47,7 @@ func (t terms) hasModule(use client.Use) bool {
 	return !t.listsAny() || t.lists(moduleOf(use)) || len(use.Modules) == 0 && t["Tokens"] == ""
 }
 
-// part is what some grants of a seat permit: a module of a pool, or a number of instances.
+// part groups a seat's grants for one module of a pool, or for one number of instances.
 type part struct {
 	weight      int
 	until, lent time.Time

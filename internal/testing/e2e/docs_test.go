@@ -19,7 +19,7 @@ import (
 // TestTutorials does what the tutorials say, line by line, and compares what is printed
 // with what stands there; numbers, ids and dates may differ.
 func TestTutorials(t *testing.T) {
-	for _, journey := range [][]string{{"vendor.md"}, {"activation.md"}, {"operator.md"}, {"individuals.md"}} {
+	for _, journey := range [][]string{{"vendor.md"}, {"activation.md"}, {"operator.md"}, {"individuals.md"}, {"add-ons.md"}} {
 		t.Run(journey[0], func(t *testing.T) {
 			t.Parallel()
 			r := newReader(t)
@@ -61,7 +61,8 @@ var programs = func() func(*testing.T) string {
 	return func(t *testing.T) string {
 		once.Do(func() {
 			dir = filepath.Dir(built(t))
-			build := exec.Command("go", "build", "-o", dir+"/", "muster/cmd/muster-vendor", "muster/examples/desktop")
+			build := exec.Command("go", "build", "-o", dir+"/", "muster/cmd/muster-vendor", "muster/examples/desktop",
+				"muster/examples/solver")
 			if out, err := build.CombinedOutput(); err != nil {
 				t.Fatalf("go build: %v\n%s", err, out)
 			}
@@ -70,10 +71,22 @@ var programs = func() func(*testing.T) string {
 	}
 }()
 
+var savedFile = regexp.MustCompile("(?s)Save this as `(\\S+)`:\n\n```\\w+\n(.*?)```")
+
 // follow types every command of a text, and reads what is printed.
 func (r *reader) follow(name, text string) {
 	if len(consoles(text)) == 0 {
 		r.t.Errorf("%s has no command", name)
+	}
+	for _, file := range savedFile.FindAllStringSubmatch(text, -1) {
+		if err := os.WriteFile(filepath.Join(r.dir, file[1]), []byte(file[2]), 0o600); err != nil {
+			r.t.Fatal(err)
+		}
+	}
+	if before, after, stops := strings.Cut(text, "Stop the server with Ctrl-C."); stops {
+		r.follow(name, before)
+		r.stop()
+		text = after
 	}
 	for _, block := range consoles(text) {
 		block = strings.ReplaceAll(block, "\\\n", "") // a command that goes on in the next line
