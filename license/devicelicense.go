@@ -56,12 +56,16 @@ func ParseDeviceLicense(text string) (DeviceLicense, error) {
 // as after a double click or a lost answer. It is only for muster itself.
 const DeviceRepeatSeconds = 60
 
-// HasDeviceLicenses is false for items that are for web pages, or for certain networks.
-func (it Item) HasDeviceLicenses() bool { return it.BindsMachines() && len(it.Networks) == 0 }
+// HasDeviceLicenses is false for token pools, and for items that are for web pages or for certain networks.
+func (it Item) HasDeviceLicenses() bool {
+	return it.BindsMachines() && len(it.Networks) == 0 && !it.IsTokenPool()
+}
 
 // FitsDevice refuses a device license that an item can't have, at a unix second. It is only for muster itself.
 func (it Item) FitsDevice(code DeviceCode, at int64) error {
 	switch {
+	case it.IsTokenPool():
+		return errors.New("it is a token pool, which needs a server to count its tokens; choose another item")
 	case !it.HasDeviceLicenses():
 		return errors.New("it is for web pages or for certain networks, so it has no device licenses; choose another item")
 	case it.Revoked:
@@ -72,7 +76,7 @@ func (it Item) FitsDevice(code DeviceCode, at int64) error {
 		return fmt.Errorf("its last day was %s; renew the license first", LastDay(it.Expiry))
 	case it.MachineBound && code.Machine == 0:
 		return errors.New("it is bound to machines, and this device code does not identify one, as in a container; " +
-			"use an item without the term Machine")
+			"that needs an item with \"Machine: any\"")
 	}
 	return nil
 }

@@ -142,13 +142,14 @@ func (f *File) changeItem(c ItemChange) error {
 	if i < 0 {
 		return fault(UnknownItem, "ItemId", "license %s has no item %q; it has %s", f.LicenseID, c.ID, f.itemIDs())
 	}
-	changed, err := f.Items[i].with(c.fields())
+	changed, err := f.Items[i].With(c.fields())
 	f.Items[i] = changed
 	return err
 }
 
-// with is the item with other values for some of its fields, checked like an item of a draft.
-func (it Item) with(changes []Field) (Item, error) {
+// With is the item with other values for some of its fields, checked like an item of a draft. An empty value removes
+// the field. It is for muster's own tools.
+func (it Item) With(changes []Field) (Item, error) {
 	fields := it.Fields()
 	changes = it.withImplied(changes)
 	for _, c := range changes {
@@ -162,15 +163,20 @@ func (it Item) with(changes []Field) (Item, error) {
 }
 
 // withImplied adds changes that keep the meaning of what was not changed [FILE-6]: a FreeCap of a tenth of the quota
-// follows the quota.
+// follows the quota, and that of borrowed seats goes with Borrow.
 func (it Item) withImplied(changes []Field) []Field {
 	given := map[string]string{}
 	for _, c := range changes {
 		given[c.Name] = c.Value
 	}
-	_, capped := given["FreeCap"]
+	if _, capped := given["FreeCap"]; capped || it.FreeCap == ownDefault {
+		return changes
+	}
+	if borrow, named := given["Borrow"]; named && borrow == "" && it.Borrow != 0 {
+		return append(slices.Clip(changes), Field{Name: "FreeCap"})
+	}
 	quota, err := strconv.ParseUint(given["Quota"], 10, 64)
-	if err == nil && !capped && it.ProtectsSeats() && uint64(it.FreeCap) == freeCapDefault(it.Quota) {
+	if err == nil && uint64(it.FreeCap) == freeCapDefault(it.Quota) {
 		changes = append(slices.Clip(changes), Field{Name: "FreeCap", Value: strconv.FormatUint(freeCapDefault(quota), 10)})
 	}
 	return changes

@@ -52,6 +52,18 @@ func (it Item) NamedModules() []string {
 	return slices.DeleteFunc(slices.Clone(it.Modules), func(m string) bool { return m == NoModule })
 }
 
+// ModulesInWords is the value of Modules or Tokens for people, who would take NoModule for a name. It is for muster's own
+// portals and commands.
+func ModulesInWords(list string) string {
+	entries := strings.Split(list, ", ")
+	for i, entry := range entries {
+		if module, _, _ := strings.Cut(entry, "="); module == NoModule {
+			entries[i] = "the base product" + entry[len(module):]
+		}
+	}
+	return strings.Join(entries, ", ")
+}
+
 // tokenModules returns the modules that have a cost, in the order of Tokens.
 func (it Item) tokenModules() (modules []string) {
 	for _, c := range it.Tokens {

@@ -11,15 +11,15 @@ func TestTemplateKeepsDefaults(t *testing.T) {
 	b := newBed(t)
 	const template = `{"items": [{"ItemId": "a", "Product": "DBR", "ChargeWay": "device-yearly"}], "days": 9%s}`
 	for _, c := range []struct{ defaults, want string }{
-		{``, `FreeCap "2", Machine "", unbound [a]`},
-		{`, "defaults": ["machine-bound"]`, `FreeCap "", Machine "bound", unbound []`},
-		{`, "defaults": []`, `FreeCap "", Machine "", unbound [a]`},
+		{``, `FreeCap "2", Machine "bound", Tolerance "0"`},
+		{`, "defaults": ["machine-bound"]`, `FreeCap "", Machine "bound", Tolerance ""`},
+		{`, "defaults": []`, `FreeCap "", Machine "", Tolerance ""`},
 	} {
 		b.call("PUT", "templates/reader", fmt.Sprintf(template, c.defaults), 200, nil)
 		b.call("PUT", "templates/reader", fmt.Sprintf(template, ""), 200, nil)
 		e := b.sold("200001", "")
-		got := fmt.Sprintf("FreeCap %q, Machine %q, unbound %v",
-			e.Items[0]["FreeCap"], e.Items[0]["Machine"], e.Unbound)
+		got := fmt.Sprintf("FreeCap %q, Machine %q, Tolerance %q",
+			e.Items[0]["FreeCap"], e.Items[0]["Machine"], e.Items[0]["Tolerance"])
 		if got != c.want {
 			t.Errorf("a template with %q sells %s, want %s", c.defaults, got, c.want)
 		}

@@ -176,7 +176,7 @@ func showEntitlement(x *apiRequest, tx *store.Tx) (answer Entitlement, err error
 		return answer, err
 	}
 	answer, err = sale.WithCustomer(tx, &row.V)
-	answer.Warnings = row.V.Warnings(x.unix())
+	answer.Warnings, answer.Permits = row.V.Warnings(x.unix()), row.V.Permits()
 	if err == nil && answer.Hosting != nil {
 		answer.Hosting.Newer, err = hostsync.HostHasNewer(tx, &row.V)
 		if !answer.Hosting.Waiting.IsZero() {

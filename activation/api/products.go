@@ -76,6 +76,7 @@ func listTemplates(_ *apiRequest, tx *store.Tx) (answer TemplateList, err error)
 	answer = TemplateList{Templates: []Template{}}
 	rows, err := sale.Templates.All(tx, "true ORDER BY name")
 	for _, row := range rows {
+		row.V.AddPermits()
 		answer.Templates = append(answer.Templates, row.V)
 	}
 	return answer, err

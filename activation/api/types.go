@@ -63,6 +63,7 @@ const (
 var (
 	Deliveries     = sale.Deliveries
 	SummaryOf      = sale.SummaryOf
+	ValueInWords   = sale.ValueInWords
 	CustomerFields = tables.CustomerFields
 	OrderFields    = tables.OrderFields
 )

@@ -28,7 +28,6 @@ import (
 	"muster/internal/remote"
 	"muster/internal/terminal"
 	"muster/internal/web"
-	"muster/license/issue"
 )
 
 // Server is the one that these commands talk to.
@@ -299,16 +298,13 @@ func sameCustomer(ctx context.Context, client *remote.Client, object map[string]
 	return err
 }
 
-// noteSold says that an order was sold before, or names the items that are not bound to machines.
+// noteSold says that an order was sold before.
 func noteSold(_ map[string]any, answer []byte) string {
 	var made api.Entitlement
-	if json.Unmarshal(answer, &made) != nil {
+	if json.Unmarshal(answer, &made) != nil || !made.Repeated {
 		return ""
 	}
-	if made.Repeated {
-		return "Note: this order was sold before, so nothing was made. To sell one more, give --line or another --order.\n"
-	}
-	return issue.UnboundNote(made.Unbound, "--term Machine=")
+	return "Note: this order was sold before, so nothing was made. To sell one more, give --line or another --order.\n"
 }
 
 // doubts warns of single names that look like several.

@@ -27,7 +27,7 @@ var (
 	articles      = field{"articles", "articles", number, "number of copies: it multiplies each quota of the template"}
 	orderNumber   = field{"order", "order", text, "number of the order in your shop"}
 	lastDay       = field{"last-day", "lastDay", text, "last day, such as 2027-12-31"}
-	serverVersion = field{"for", "serverVersion", text, "version of the customer's server, as its \"muster --version\" says: refuse one before 1.3"}
+	serverVersion = field{"for", "serverVersion", text, "version of the customer's server, as its \"muster --version\" says: write only terms that it knows"}
 	password      = field{"password-file", "password", secret, "file with the password in its first line (default: asks)"}
 )
 

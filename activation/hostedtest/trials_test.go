@@ -146,9 +146,6 @@ func TestPurchaseKeepsTheTrialsCode(t *testing.T) {
 			if bought.Customer != "Zenobia Q" || c.number == "" && bought.Organization != trial.Organization {
 				t.Errorf("the buyer is %s, %s; the visitor was %s", bought.Organization, bought.Customer, trial.Organization)
 			}
-			if len(bought.Unbound) > 0 && bought.Unbound[0] != bought.Items[0]["ItemId"] {
-				t.Errorf("the answer calls %v unbound, but has the items %v", bought.Unbound, bought.Items)
-			}
 			b.days(20)
 			b.checkIn(pc, protocol.OK)
 			b.erase(bought)

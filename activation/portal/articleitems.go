@@ -35,6 +35,8 @@ type itemRow struct {
 	Item   signer.Terms
 	Others string // the terms without a field, one per line
 	Spare  bool   // the article has no such item yet
+	// ModulesHint explains the field for the modules.
+	ModulesHint string
 }
 
 // Field is the name of one of the row's fields.
@@ -48,16 +50,24 @@ func (r itemRow) Field(name string) string {
 // itemRows are the rows for the items of an article. The charge way that its model gives is left empty.
 func itemRows(t api.Template) (rows []itemRow) {
 	for i, item := range t.Items {
-		row := itemRow{Number: i + 1, Item: maps.Clone(item), Others: otherTerms(t, item)}
+		row := itemRow{Number: i + 1, Item: maps.Clone(item), Others: otherTerms(t, item), ModulesHint: modulesHint(t)}
 		if modelOf(t).Gives("ChargeWay", item["ChargeWay"]) {
 			delete(row.Item, "ChargeWay")
 		}
 		rows = append(rows, row)
 	}
 	for range spareRows {
-		rows = append(rows, itemRow{Number: len(rows) + 1, Spare: true})
+		rows = append(rows, itemRow{Number: len(rows) + 1, Spare: true, ModulesHint: modulesHint(t)})
 	}
 	return rows
+}
+
+// modulesHint depends on the defaults that a stored template keeps.
+func modulesHint(t api.Template) string {
+	if t.Name != "" && !slices.Contains(t.Defaults, issue.NamedModules) {
+		return "Separated by commas. Empty: all, in this older template. For the base product alone, write “none”."
+	}
+	return "Separated by commas, or “all”. Empty: seats permit no module. Beside a base item, modules make an add-on."
 }
 
 // otherTerms are the terms of an item that neither the fields nor the model say.
@@ -135,6 +145,8 @@ func (r itemRow) complete(item signer.Terms, model issue.Model) error {
 	switch {
 	case item["Product"] == "":
 		return invalidField("", fmt.Sprintf("Choose the product of item %d.", r.Number))
+	case item["ChargeWay"] == "" && item["Tokens"] != "":
+		item["ChargeWay"] = license.ConcurrentInstance.String()
 	case item["ChargeWay"] == "" && model.Name == "":
 		return invalidField("", fmt.Sprintf("Choose a model, or what item %d counts.", r.Number))
 	case item["ChargeWay"] == "":

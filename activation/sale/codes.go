@@ -64,6 +64,7 @@ func (o *Office) withCode(tx *store.Tx, e *Record) (Entitlement, error) {
 	}
 	code, err := o.CodeOf(tx, e)
 	v.Code, v.Link, v.KeyLink, v.Warnings = code.Code, code.Link, code.KeyLink, e.Warnings(o.Unix())
+	v.Permits = e.Permits()
 	if sealed := (*web.Problem)(nil); errors.As(err, &sealed) {
 		v.Warnings = append(v.Warnings, sealed.Detail)
 		return v, nil

@@ -211,7 +211,7 @@ func (e *Record) follow(tx *store.Tx, f *keptFacts, at int64) error {
 	}
 	switch {
 	case !e.Stated && e.State == Revoked:
-		return e.revoke(tx, at)
+		return e.revoke(at)
 	case !e.Stated:
 	case e.GraceEnd <= at:
 		e.State = Ended
@@ -229,7 +229,7 @@ func (e *Record) refund(tx *store.Tx, f *keptFacts, at int64) error {
 	} else if e.State == Revoked {
 		return nil
 	}
-	return e.revoke(tx, at)
+	return e.revoke(at)
 }
 
 func (e *Record) stoppedByStaff() bool {
@@ -240,7 +240,7 @@ func (e *Record) stoppedByStaff() bool {
 
 func (e *Record) followTerms(tx *store.Tx, f *keptFacts, at int64) error {
 	if e.State == Revoked {
-		if err := e.revise(tx, &licenseEdit{transition: reinstating}, at); err != nil {
+		if err := e.revise(&licenseEdit{transition: reinstating}, at); err != nil {
 			return err
 		}
 	}
@@ -252,14 +252,14 @@ func (e *Record) followTerms(tx *store.Tx, f *keptFacts, at int64) error {
 	if err := e.followRecurring(tx); err != nil {
 		return err
 	}
-	if err := e.payUntil(tx, f, at); err != nil {
+	if err := e.payUntil(f, at); err != nil {
 		return err
 	}
 	return e.setCanceled(f.State != Paid, at)
 }
 
 // payUntil sets the last day, or that of the updates.
-func (e *Record) payUntil(tx *store.Tx, f *keptFacts, at int64) error {
+func (e *Record) payUntil(f *keptFacts, at int64) error {
 	endless := e.Expires == NoEnd
 	switch {
 	case f.PaidDay == "" && e.Recurring && f.State != Refunded:
@@ -282,15 +282,15 @@ func (e *Record) payUntil(tx *store.Tx, f *keptFacts, at int64) error {
 			paid.Items = append(paid.Items, signer.Terms{"ItemId": item["ItemId"], "Start": f.PaidDay})
 		}
 	}
-	return e.revise(tx, &licenseEdit{Amendment: paid, byFacts: true}, at)
+	return e.revise(&licenseEdit{Amendment: paid, byFacts: true}, at)
 }
 
-func (e *Record) revoke(tx *store.Tx, at int64) error {
+func (e *Record) revoke(at int64) error {
 	if err := e.keepTerms(at); err != nil {
 		return err
 	}
 	e.State = Revoked
-	return e.revise(tx, &licenseEdit{transition: revoking}, at)
+	return e.revise(&licenseEdit{transition: revoking}, at)
 }
 
 // dateByFacts lets a new sale begin when the shop made it, however late its facts come.

@@ -54,15 +54,6 @@ func TestDraftIsMailedWhenItIsHandedOut(t *testing.T) {
 	s.want("mails", s.mails(e), "entitlement.created maria")
 }
 
-func TestAnswerNamesItemsThatAreNotBoundToMachines(t *testing.T) {
-	s := newShop(t)
-	for order, want := range map[string]string{
-		`"note": ""`: "[app]", `"terms": {"Machine": "any"}`: "[]", `"devices": true`: "[]",
-	} {
-		s.want(order, spaced(s.sell(`"template": "monthly", `+order).Unbound), want)
-	}
-}
-
 // [ACT-5]
 func TestOrderIsWarnedOfATermThatItsArticleLeavesOut(t *testing.T) {
 	s := newShop(t)

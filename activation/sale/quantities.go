@@ -7,7 +7,6 @@ import (
 	"strconv"
 
 	"muster/activation/signer"
-	"muster/activation/store"
 	"muster/internal/web"
 	"muster/license"
 )
@@ -34,33 +33,23 @@ func quotaFor(articles int, each uint64) *big.Int {
 }
 
 // quotas has the quota of each item by its id, and 0 where the order has to give one.
-func (t *Template) quotas() (map[string]uint64, error) {
+func (t *Template) quotas() map[string]uint64 {
 	quotas := map[string]uint64{}
-	for _, item := range merged(t.Items, nil, nil) {
-		one, err := checkTemplateItem(item)
-		if err != nil {
-			return nil, err
-		}
-		quotas[one.ID] = 0
-		if item["Quota"] != "" {
-			quotas[one.ID] = one.Quota
-		}
+	for _, item := range t.Items {
+		quotas[item["ItemId"]] = quotaOf(item.Spelled())
 	}
-	return quotas, nil
+	return quotas
 }
 
 // takeItems gives a new license the items of its article, with the order's quantity, terms and further items.
-func (e *Record) takeItems(in *Order, t *Template) (err error) {
+func (e *Record) takeItems(in *Order, t *Template) error {
 	if err := checkArticles(in.Articles, t.Name); err != nil {
 		return err
 	}
 	if err := checkOneQuota(t.Items, in.Terms, in.Articles); err != nil {
 		return err
 	}
-	if e.Sold, err = t.quotas(); err != nil {
-		return err
-	}
-	e.Items, e.Articles = merged(t.Items, nil, nil), in.Articles
+	e.Sold, e.Items, e.Articles = t.quotas(), merged(t.Items, nil, nil), in.Articles
 	if in.Articles > 0 {
 		for _, item := range e.Items {
 			item["Quota"] = quotaFor(in.Articles, e.Sold[item["ItemId"]]).String()
@@ -85,12 +74,17 @@ func checkOneQuota(items []signer.Terms, all signer.Terms, articles int) error {
 		return web.Invalid("articles", "a number of copies sets the quota; give that number or a quota, not both")
 	}
 	for _, item := range items {
-		if first := items[0]; isMetered(item) != isMetered(first) && item["Quota"] != first["Quota"] {
+		if first := items[0]; !countAlike(item, first) && item["Quota"] != first["Quota"] {
 			return web.Invalid("Quota", "items %s and %s count different things, so one quota can't be for both; "+
 				"give the number of copies, or each item its quota", first["ItemId"], item["ItemId"])
 		}
 	}
 	return nil
+}
+
+// countAlike reports whether both quotas count uses, or both count tokens, or both count seats.
+func countAlike(a, b signer.Terms) bool {
+	return isMetered(a) == isMetered(b) && (a["Tokens"] == "") == (b["Tokens"] == "")
 }
 
 func isMetered(item signer.Terms) bool {
@@ -125,7 +119,7 @@ func (e *Record) asOneArticle() []signer.Terms {
 }
 
 // changeNumber changes the quotas alone. A higher number keeps a larger quota that the staff have given.
-func (e *Record) changeNumber(tx *store.Tx, articles int, at int64) error {
+func (e *Record) changeNumber(articles int, at int64) error {
 	if err := checkArticles(articles, e.Template); err != nil {
 		return err
 	}
@@ -143,7 +137,7 @@ func (e *Record) changeNumber(tx *store.Tx, articles int, at int64) error {
 		quotas = append(quotas, signer.Terms{"ItemId": item["ItemId"], "Quota": quota.String()})
 	}
 	e.Articles, e.ByQuota = articles, false
-	return e.revise(tx, &licenseEdit{Amendment: Amendment{Items: quotas}}, at)
+	return e.revise(&licenseEdit{Amendment: Amendment{Items: quotas}}, at)
 }
 
 // quantityFor orders as much of another article as the amendment says, or else as the license has.
@@ -155,7 +149,7 @@ func (e *Record) quantityFor(t *Template, a *Amendment) (*Order, error) {
 	case a.Articles != 0:
 	case e.Trial != "" || !e.hasOwnQuota():
 		order.Articles = e.Articles
-	case len(sold) == 1 && len(t.Items) == 1 && isMetered(sold[0]) == isMetered(t.Items[0]):
+	case len(sold) == 1 && len(t.Items) == 1 && countAlike(sold[0], t.Items[0]):
 		order.Terms["Quota"] = sold[0]["Quota"]
 	default:
 		return nil, web.Invalid("articles", "license %s has other quotas than its template; say how many of %s it gets",

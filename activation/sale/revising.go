@@ -7,13 +7,12 @@ import (
 	"strings"
 
 	"muster/activation/signer"
-	"muster/activation/store"
 	"muster/license"
 	"muster/license/issue"
 )
 
 // revise changes the terms by the rules that revisions of a license have [FILE-3].
-func (e *Record) revise(tx *store.Tx, a *licenseEdit, at int64) error {
+func (e *Record) revise(a *licenseEdit, at int64) error {
 	f, err := e.Draft(at)
 	if err == nil && a.ExtendTrial {
 		f, err = license.ExtendTrial(f, at)
@@ -21,7 +20,7 @@ func (e *Record) revise(tx *store.Tx, a *licenseEdit, at int64) error {
 	if err != nil {
 		return err
 	}
-	added, err := a.addedItems(tx, f.Items)
+	added, err := a.addedItems(e.defaultsOf(a), f.Items)
 	if err != nil {
 		return err
 	}
@@ -44,23 +43,24 @@ func (a *licenseEdit) namesExpiry(item signer.Terms) bool {
 	return slices.ContainsFunc(append(a.ownFields(item["ItemId"]), issue.Spelled(a.Terms.Fields())...), isExpiry)
 }
 
-// addedItems are the items of an edit that the license does not have yet.
-func (a *licenseEdit) addedItems(tx *store.Tx, items []license.Item) (added []license.Item, err error) {
-	for _, t := range a.Items {
-		if slices.ContainsFunc(items, func(it license.Item) bool { return it.ID == t["ItemId"] }) {
-			continue
-		}
-		defaults, err := serverDefaults(tx)
-		if err != nil {
-			return nil, err
-		}
-		it, err := license.ParseItem(defaults.Apply(t.Fields()))
-		if err != nil {
-			return nil, err
-		}
-		added = append(added, it)
+// defaultsOf are the defaults of what an edit adds. A payment in the shop only moves days, and adds no term.
+func (e *Record) defaultsOf(a *licenseEdit) issue.Defaults {
+	if a.byFacts {
+		return nil
 	}
-	return added, nil
+	return issue.Usual().For(e.Trial != "", e.ServerVersion)
+}
+
+// addedItems are the items of an edit that the license does not have yet.
+func (a *licenseEdit) addedItems(defaults issue.Defaults, items []license.Item) ([]license.Item, error) {
+	added := slices.DeleteFunc(slices.Clone(a.Items), func(t signer.Terms) bool {
+		return slices.ContainsFunc(items, func(it license.Item) bool { return it.ID == t["ItemId"] })
+	})
+	added, err := signer.WithDefaults(added, defaults, items)
+	if err != nil {
+		return nil, err
+	}
+	return parseItems(added)
 }
 
 // itemChanges are the changes of the items that the license has. Each item gets three layers, and a later one wins:
@@ -79,7 +79,7 @@ func (e *Record) itemChanges(a *licenseEdit, items []license.Item, at int64) (ch
 			return f.Name == "ChargeWay" && err == nil && way == it.ChargeWay
 		})
 		if len(fields) > 0 {
-			changes = append(changes, license.ItemChange{ID: it.ID, Fields: fields})
+			changes = append(changes, license.ItemChange{ID: it.ID, Fields: e.defaultsOf(a).Revised(it, fields)})
 		}
 	}
 	return changes

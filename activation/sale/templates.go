@@ -2,6 +2,7 @@ package sale
 
 import (
 	"cmp"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -25,8 +26,9 @@ type Template struct {
 	// The terms of each item, under the names of the license file. Start and Expiry follow from the order. If Quota is
 	// left out, the order has to give it.
 	Items []signer.Terms `json:"items"`
-	// Rules that complete the items of each sale: free-cap, free-cap-unless-offline-for, machine-bound and
-	// trial-without-grace. If they are missing, an existing template keeps its own, and a new one gets the server's.
+	// Rules that complete the items of each sale. If they are missing, an existing template keeps its own, and a new one
+	// gets free-cap, borrow-free-cap, machine-bound, no-tolerance, no-overuse, named-modules, undated-refused and
+	// trial-without-grace. An old template can have free-cap-unless-offline-for.
 	Defaults issue.Defaults `json:"defaults,omitzero"`
 	// How many months a license lasts; without months and days, the order says it.
 	Months        int `json:"months,omitempty"`
@@ -52,6 +54,8 @@ type Template struct {
 	DailyTrials int `json:"dailyTrials,omitempty"`
 
 	Warnings []string `json:"warnings,omitempty"` // terms without an effect; only in the answer to a change
+	// By ItemId, the most that can be in use under one sale, in words; only in answers.
+	Permits map[string]string `json:"permits,omitempty"`
 }
 
 // Templates are all articles.
@@ -81,6 +85,9 @@ func (t *Template) applyModel() error {
 		}
 		for _, f := range fields {
 			item[f.Name] = f.Value
+		}
+		if t.Model == issue.Perpetual && item["Expiry"] == issue.SpelledTime(issue.Never) {
+			delete(item, "Expiry") // the model says the same
 		}
 	}
 	return nil
@@ -120,7 +127,10 @@ func (cl Clerk) PutTemplate(tx *store.Tx, in Template) (Template, error) {
 	if len(in.Items) == 0 {
 		return Template{}, web.Invalid("items", "a template has at least one item, such as {\"ItemId\": \"readers\", \"Product\": \"DBR\", \"ChargeWay\": \"device-yearly\"}")
 	}
-	warnings, err := checkTemplateItems(in.Items)
+	if err := in.fillDefaults(tx); err != nil {
+		return Template{}, err
+	}
+	sample, err := in.sample()
 	if err != nil {
 		return Template{}, err
 	}
@@ -134,24 +144,69 @@ func (cl Clerk) PutTemplate(tx *store.Tx, in Template) (Template, error) {
 	if err != nil {
 		return Template{}, err
 	}
-	if err := in.fillDefaults(tx); err != nil {
-		return Template{}, err
-	}
-	in.Warnings = nil
+	in.Warnings, in.Permits = nil, nil
 	saved, err := put(cl, tx, Templates, "name = ?", in.Name, "template", &in)
-	saved.Warnings = append(warnings, unoffered...)
+	saved.Warnings = append(issue.DoubtsOfNamed(sample, 0, namedIn(in.Items)), unoffered...)
+	saved.AddPermits()
 	return saved, err
 }
 
-// checkTemplateItems also warns of terms without an effect [ACT-5].
-func checkTemplateItems(items []signer.Terms) (warnings []string, err error) {
-	sample := license.File{Items: make([]license.Item, len(items))}
+// sampleQuota stands for a quota that the order gives.
+const sampleQuota = "100"
+
+// sample is a license as the template sells it. Its error is a fault that no order could mend.
+func (t *Template) sample() (*license.File, error) {
+	items := merged(t.Items, nil, nil)
 	for i, item := range items {
-		if sample.Items[i], err = checkTemplateItem(item); err != nil {
+		for _, name := range []string{"Start", "Expiry"} {
+			if item[name] != "" {
+				return nil, web.Invalid(name, "item %s: %s follows from the order; say how long the template lasts "+
+					"instead, or give it the model perpetual", item["ItemId"], name)
+			}
+		}
+		items[i] = signer.Terms{"Quota": sampleQuota, "Start": "2026-01-01", "Expiry": "2026-01-02"}
+		if t.UpdatesMonths > 0 {
+			items[i]["UpdatesUntil"] = "2026-01-01"
+		}
+		maps.Copy(items[i], item)
+	}
+	items, err := t.withDefaults(items, "")
+	if err != nil {
+		return nil, err
+	}
+	sample := &license.File{}
+	if t.Trial {
+		sample.Trial = license.TrialFirst
+	}
+	if sample.Items, err = parseItems(items); err != nil {
+		return nil, err
+	}
+	return sample, checkDevices(t.Devices, sample.Items)
+}
+
+func parseItems(items []signer.Terms) (parsed []license.Item, err error) {
+	for _, item := range items {
+		it, err := license.ParseItem(item.Fields())
+		if err != nil {
 			return nil, err
 		}
+		parsed = append(parsed, it)
 	}
-	return issue.DoubtsOfNamed(&sample, 0, namedIn(items)), nil
+	return parsed, nil
+}
+
+// AddPermits completes a stored template for an answer.
+func (t *Template) AddPermits() {
+	sample, err := t.sample()
+	if err != nil {
+		return // a sale reports the fault
+	}
+	t.Permits = permitsOf(sample.Items)
+	for _, item := range t.Items {
+		if id := item["ItemId"]; item["Quota"] == "" {
+			t.Permits[id] = strings.Replace(t.Permits[id], ";", ", if "+sampleQuota+" are ordered;", 1)
+		}
+	}
 }
 
 func namedIn(items []signer.Terms) func(item int, field string) bool {
@@ -166,33 +221,6 @@ func checkAllowance(servers, moves int) error {
 		return web.Invalid("movesMax", "movesMax %d: expected 0 to %d", moves, movesMax)
 	}
 	return nil
-}
-
-// checkTemplateItem finds what no order could mend: it fills in what orders may give.
-func checkTemplateItem(item signer.Terms) (license.Item, error) {
-	whole := signer.Terms{"Quota": "1", "Start": "2026-01-01", "Expiry": "2026-01-02"}
-	for name, value := range item {
-		if name == "Start" || name == "Expiry" {
-			return license.Item{}, web.Invalid(name, "item %s: %s follows from the order; say how long the template "+
-				"lasts instead", item["ItemId"], name)
-		}
-		if strings.TrimSpace(value) != "" {
-			whole[name] = value
-		}
-	}
-	return license.ParseItem(whole.Fields())
-}
-
-// serverDefaults are the defaults of new templates, and of items that are sold without a template.
-func serverDefaults(tx *store.Tx) (issue.Defaults, error) {
-	var binds bool
-	if err := tx.Setting(store.BindsMachines, &binds); err != nil {
-		return nil, err
-	}
-	if binds {
-		return append(issue.Usual(), issue.MachineBound), nil
-	}
-	return issue.Usual(), nil
 }
 
 // fillDefaults completes a template that is about to be stored. It inherits the defaults of the template that it
@@ -212,20 +240,19 @@ func (t *Template) fillDefaults(tx *store.Tx) error {
 		t.Defaults = former.V.Defaults
 		return nil
 	}
-	t.Defaults, err = serverDefaults(tx)
-	return err
+	t.Defaults = issue.Usual()
+	return nil
 }
 
-// soldItem is an item of an order with the template's defaults.
-func (t *Template) soldItem(item signer.Terms) signer.Terms {
-	sold := signer.Terms{}
-	for _, f := range t.Defaults.Apply(item.Fields()) {
-		sold[f.Name] = f.Value
+// withDefaults returns the items of an order with the template's defaults, for the version of the customer's server.
+func (t *Template) withDefaults(items []signer.Terms, server string) ([]signer.Terms, error) {
+	sold, err := signer.WithDefaults(items, t.Defaults.For(t.Trial, server), nil)
+	for _, item := range sold {
+		if t.Trial && item["Grace"] == "" && slices.Contains(t.Defaults, issue.TrialWithoutGrace) {
+			item["Grace"] = "0s"
+		}
 	}
-	if t.Trial && sold["Grace"] == "" && slices.Contains(t.Defaults, issue.TrialWithoutGrace) {
-		sold["Grace"] = "0s"
-	}
-	return sold
+	return sold, err
 }
 
 // Product is what the vendor licenses. An empty list allows anything.
@@ -269,9 +296,16 @@ func checkProducts(tx *store.Tx, items []signer.Terms) error {
 		for _, c := range []struct {
 			field, word string
 			known       []string
-		}{{"Versions", "version", row.V.Versions}, {"Edition", "edition", row.V.Editions}, {"Modules", "module", row.V.Modules}} {
+		}{
+			{"Versions", "version", row.V.Versions}, {"Edition", "edition", row.V.Editions},
+			{"Modules", "module", row.V.Modules}, {"Tokens", "module", row.V.Modules},
+		} {
 			for _, value := range strings.Split(item[c.field], ",") {
+				value, _, _ = strings.Cut(value, "=") // the cost in Tokens
 				value = pasted.Entry(value)
+				if c.word == "module" && (value == license.NoModule || item[c.field] == issue.AllModules) {
+					continue
+				}
 				same := func(known string) bool { return pasted.Entry(known) == value }
 				if value != "" && len(c.known) > 0 && !slices.ContainsFunc(c.known, same) {
 					return web.Invalid(c.field, "item %s: the product %s has no %s %q; it has %s", item["ItemId"], row.V.Code, c.word, value, strings.Join(c.known, ", "))

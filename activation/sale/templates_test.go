@@ -1,10 +1,6 @@
 package sale
 
-import (
-	"testing"
-
-	"muster/activation/store"
-)
+import "testing"
 
 func TestRefusedArticles(t *testing.T) {
 	s := newShop(t)
@@ -38,9 +34,9 @@ func TestRefusedArticles(t *testing.T) {
 
 func TestArticleKeepsTheDefaultsThatItWasMadeWith(t *testing.T) {
 	s := newShop(t)
-	s.write(func(tx *store.Tx) error { return tx.Set(store.BindsMachines, true) })
+	do(s, s.PutTemplate, article("monthly", `"defaults": ["free-cap"], `+testArticles["monthly"]))
 	for _, c := range []struct{ rule, name, defaults, want string }{
-		{"a new template gets the server's", "new", ``, "app 1 bound"},
+		{"a new template gets the usual ones", "new", ``, "app 1 bound"},
 		{"a replaced template keeps its own", "monthly", ``, "app 1"},
 		{"given ones count", "monthly", `"defaults": ["machine-bound"], `, "app bound"},
 	} {

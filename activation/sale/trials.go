@@ -185,21 +185,14 @@ func (cl Clerk) replaceTrial(tx *store.Tx, e *Record, trial *store.Row[Record]) 
 
 // continueTrial gives a new license the id, the code, the host and the seats of a trial.
 func (e *Record) continueTrial(trial Record, now int64) error {
-	ordered := merged(e.Items, nil, nil)
 	if err := trial.become(e, now); err != nil {
 		return err
-	}
-	var unbound []string // items that continue those of the trial have its ids now
-	for i, item := range ordered {
-		if slices.Contains(e.unbound, item["ItemId"]) {
-			unbound = append(unbound, e.Items[i]["ItemId"])
-		}
 	}
 	trial.Hosting.Organization = trial.Project().Organization
 	e.License, e.Visitor, e.Items, e.Retired = trial.License, trial.Visitor, trial.Items, trial.Retired
 	e.Hosting, e.Revision, e.Floor, e.Activated = trial.Hosting, trial.Revision, trial.Floor, trial.Activated
 	e.CodeHash, e.Code, e.OtherCodes = trial.CodeHash, trial.Code, trial.OtherCodes
-	e.Note, e.unbound = cmp.Or(e.Note, trial.Note), unbound
+	e.Note = cmp.Or(e.Note, trial.Note)
 	return nil
 }
 

@@ -57,7 +57,6 @@ func TestPurchaseContinuesTheTrialOfItsAddress(t *testing.T) {
 	s.want("license and code", spaced(e.License, e.Code), spaced(trial.License, trial.Code))
 	s.want("the customer", spaced(e.Organization, e.Customer), spaced(trial.Organization, "Maria"))
 	s.want("the host's file", termsOf(s.hostFile(e).Items, "Quota", "Revoked"), "app-2 1, app 5 true")
-	s.want("the items that are not bound", spaced(e.Unbound), "[app-2]")
 	s.want("a second purchase continues it too", s.sell(`"template": "forever"`).License == trial.License, false)
 }
 

@@ -120,7 +120,15 @@ var changeLabels = map[string]string{"Expiry": "Valid until", "Start": "Valid fr
 // InWords is the change for pages and mails, with dates as people write them.
 func (c TermChange) InWords() TermChange {
 	field := cmp.Or(changeLabels[c.Field], c.Field)
-	return TermChange{c.Item, field, itemwords.Dates(c.Before), itemwords.Dates(c.After)}
+	return TermChange{c.Item, field, ValueInWords(c.Field, c.Before), ValueInWords(c.Field, c.After)}
+}
+
+// ValueInWords is the value of a term for pages and emails.
+func ValueInWords(field, value string) string {
+	if field == "Modules" || field == "Tokens" {
+		return license.ModulesInWords(value)
+	}
+	return itemwords.Dates(value)
 }
 
 // Standing is how a whole license stands today, in the words that buyers and staff read.

@@ -15,7 +15,7 @@ import (
 )
 
 // Terms are the terms of a license item, under the names and in the forms of the license text. Where people write
-// JSON, a number, true, false or a list may stand for its text, and an object for that of Values.
+// JSON, a number, true, false or a list may stand for its text, and an object for that of Values or Tokens.
 type Terms map[string]string
 
 // Add adds a term that a person wrote. If it is there already, [issue.Repeated] decides.
@@ -51,7 +51,7 @@ func textOf(name string, value json.RawMessage) (text string, err error) {
 		return string(value), nil
 	case value[0] == '[':
 		return listOf(name, value)
-	case value[0] == '{' && name == issue.ValuesTerm:
+	case value[0] == '{' && issue.IsMapping(name):
 		return valuesOf(value)
 	}
 	n, err := strconv.ParseFloat(string(value), 64)
@@ -91,12 +91,28 @@ func valuesOf(object json.RawMessage) (string, error) {
 }
 
 // Spelled are the terms in the form of the license text, see [issue.Spelled].
-func (t Terms) Spelled() Terms {
-	spelled := Terms{}
-	for _, f := range issue.Spelled(t.Fields()) {
-		spelled[f.Name] = f.Value
+func (t Terms) Spelled() Terms { return termsIn(issue.Spelled(t.Fields())) }
+
+func termsIn(fields []license.Field) Terms {
+	t := Terms{}
+	for _, f := range fields {
+		t[f.Name] = f.Value
 	}
-	return spelled
+	return t
+}
+
+// WithDefaults is [issue.Defaults.Apply] for terms.
+func WithDefaults(items []Terms, defaults issue.Defaults, issued []license.Item) ([]Terms, error) {
+	fields := make([][]license.Field, len(items))
+	for i, item := range items {
+		fields[i] = item.Fields()
+	}
+	fields, err := defaults.Apply(fields, issued)
+	complete := make([]Terms, len(items))
+	for i := range fields {
+		complete[i] = termsIn(fields[i])
+	}
+	return complete, err
 }
 
 // Fields are the terms as package license takes them.
@@ -107,9 +123,15 @@ func (t Terms) Fields() (fields []license.Field) {
 	return fields
 }
 
-// ItemsOf are the terms of the items of a description, as it has them.
+// ItemsOf are the terms of the items of a description, with those of their models.
 func ItemsOf(d issue.Description) (items []Terms, err error) {
+	if d.Model.Name == issue.TrialModel {
+		return nil, errors.New("only a template can be a trial; remove the line Model, and give the template that model")
+	}
 	for _, fields := range d.Items {
+		if fields, err = d.Modeled(fields); err != nil {
+			return nil, err
+		}
 		t := Terms{}
 		for _, f := range fields {
 			if err := t.Add(f.Name, f.Value); err != nil {
@@ -124,10 +146,7 @@ func ItemsOf(d issue.Description) (items []Terms, err error) {
 // TermsOf are the terms of an item. Start and Expiry are days where they can be: the first
 // day, and the last one.
 func TermsOf(it license.Item) Terms {
-	t := Terms{}
-	for _, f := range it.Fields() {
-		t[f.Name] = f.Value
-	}
+	t := termsIn(it.Fields())
 	const day = calendar.DaySeconds
 	if it.Start%day == 0 {
 		t["Start"] = time.Unix(it.Start, 0).UTC().Format(time.DateOnly)

@@ -16,9 +16,6 @@ const (
 	unbindingFormat = 5 // of 0.3.0
 )
 
-// BindsMachines is a setting: true if new items get "Machine: bound" by default, as they did in version 0.3.0-pre2.
-const BindsMachines = "binds-machines"
-
 // formerSales are what an upgrade needs from a database of version 0.3.0-pre2, as JSON arrays.
 type formerSales struct {
 	templates string
@@ -72,15 +69,11 @@ func (s *formerSales) readFile(path string) error {
 	return s.scan(db.QueryRow(formerSalesQuery))
 }
 
-// rebind restores the default "Machine: bound" for the server, and all defaults of each template with unchanged items.
+// rebind restores the defaults of each template with unchanged items.
 func (s *formerSales) rebind(tx *sql.Tx) error {
 	_, err := tx.Exec(`UPDATE templates SET doc = json_set(doc, '$.defaults',
 			json('["free-cap-unless-offline-for", "trial-without-grace", "machine-bound"]'))
 		WHERE (name, doc -> 'items') IN (SELECT value ->> 'name', value -> 'items' FROM json_each(?))`, s.templates)
-	if err != nil {
-		return err
-	}
-	_, err = tx.Exec("INSERT INTO settings (name, doc) VALUES (?, 'true')", BindsMachines)
 	return err
 }
 

@@ -22,6 +22,7 @@ type deviceFlags struct {
 	order    issue.DeviceOrder
 	lastDay  string
 	register string
+	isFirst  bool // the register may be missing
 	moves    int
 	again    uint32
 	note     draftNote
@@ -56,6 +57,7 @@ beside it, and together they never get more than its quota. Keep the register wi
 	f.BoolVar(&d.order.Reissue, "reissue", false, "give a machine that has its seat a new license, as after its clock was ahead")
 	f.Uint32Var(&d.again, "again", 0, "print the device license with this number again, in place of issuing one")
 	f.StringVar(&d.register, "register", "", "file with the device licenses so far (default: LICENSE-ID.devices.json beside DRAFT)")
+	f.BoolVar(&d.isFirst, "new-register", false, "start a register for a draft that has none, and no device licenses yet")
 	return cli.Asks(c, "before it issues a new one")
 }
 
@@ -76,6 +78,9 @@ func (p *program) licenseDevice(d deviceFlags, in string, code []string) error {
 		return err
 	}
 	d.register = cmp.Or(d.register, d.note.register())
+	if err := d.note.checkHasRegister(d.register); err != nil && !d.isFirst {
+		return err
+	}
 	lock, err := files.OS{}.Lock(d.register + ".lock")
 	if err != nil {
 		return fmt.Errorf("register %s: %w", d.register, err)

@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"muster/internal/files"
 	"muster/internal/input"
@@ -35,6 +36,35 @@ func readNote(draft string, f *license.File) (draftNote, error) {
 }
 
 func (n draftNote) register() string { return cmp.Or(n.Register, n.usualRegister) }
+
+// createRegister puts an empty register beside a new draft, so that a missing one shows that the draft was moved.
+func (p *program) createRegister(draft string, f *license.File) {
+	if !slices.ContainsFunc(f.Items, license.Item.HasDeviceLicenses) {
+		return
+	}
+	note, err := readNote(draft, f)
+	if err == nil && isMissing(note.usualRegister) {
+		err = writeKept(note.usualRegister, issue.Register{})
+	}
+	if err != nil {
+		fmt.Fprintf(p.stderr, "Warning: %v. The first device license of this draft needs --new-register.\n", err)
+	}
+}
+
+// checkHasRegister refuses a draft without a register, which may have used up its quota in another folder. given is the
+// register that is to be used.
+func (n draftNote) checkHasRegister(given string) error {
+	if isMissing(given) && isMissing(n.register()) {
+		return fmt.Errorf("the register %s is missing, so the earlier device licenses are not known: put it there, "+
+			"or name it with --register; if the draft has no device licenses yet, add --new-register", given)
+	}
+	return nil
+}
+
+func isMissing(path string) bool {
+	_, err := os.Lstat(path)
+	return errors.Is(err, fs.ErrNotExist)
+}
 
 // checkNoDevices refuses to give a server the quota of a draft that has device licenses.
 func (n draftNote) checkNoDevices(draft string) error {
@@ -89,7 +119,7 @@ func readRegister(path string) (register issue.Register, err error) {
 
 // readKept reads a JSON file, if it exists.
 func readKept(what, path string, into any) error {
-	if _, err := os.Lstat(path); errors.Is(err, fs.ErrNotExist) {
+	if isMissing(path) {
 		return nil
 	}
 	text, err := input.TextFile(path, inputMax)

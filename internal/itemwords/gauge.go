@@ -43,7 +43,7 @@ func gaugeOf(it *license.Item, f Facts) Gauge {
 		}
 	case HasBudget(it):
 		g.Used, g.Quota, g.Words, full = f.Overuse, it.OveruseSlots(), "overuse units used", f.Waiting > 0
-	case IsFloating(it):
+	case IsFloating(it) && !it.IsTokenPool():
 		g.Words, full = "in use", f.Used >= it.Quota // no tolerance counts here
 	case it.MachinesPerUser > 0:
 		g.Words = seats + " taken"

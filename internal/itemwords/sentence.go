@@ -11,13 +11,26 @@ import (
 
 // Allows says what an item allows, given the name of what was sold: "PhotoFix with RAW for 1 device".
 func Allows(name string, it *license.Item) string {
-	if len(it.Modules) > 0 {
-		name += " with " + strings.Join(it.Modules, ", ")
+	name += costOf(it, license.NoModule)
+	separator := " with "
+	for _, module := range it.NamedModules() {
+		name += separator + module + costOf(it, module)
+		separator = ", "
 	}
 	if it.ChargeWay == license.Domain && len(it.Domains) > 0 {
 		return name + " for any use under " + strings.Join(it.Domains, ", ")
 	}
 	return name + " for " + Quantity(it)
+}
+
+// costOf is " (8 tokens)" for a module of a token pool, and "" for any other.
+func costOf(it *license.Item, module string) string {
+	for _, cost := range it.Tokens {
+		if cost.Module == module {
+			return " (" + UnitOf(it).Count(cost.Tokens) + ")"
+		}
+	}
+	return ""
 }
 
 // Sold is the whole sentence about an item, without a period: "PhotoFix for 1 device, no end date".

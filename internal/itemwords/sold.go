@@ -1,6 +1,7 @@
 package itemwords
 
 import (
+	"fmt"
 	"time"
 
 	"muster/internal/words"
@@ -38,6 +39,8 @@ func (u Unit) Count(n any) string { return words.Plural(n, u.One, u.Many) }
 // UnitOf is what the quota of an item counts.
 func UnitOf(it *license.Item) Unit {
 	switch {
+	case it.IsTokenPool():
+		return Unit{"token", "tokens"}
 	case it.MachinesPerUser > 0:
 		return Unit{"user", "users"}
 	case it.ChargeWay == license.Scan:
@@ -69,6 +72,28 @@ func Quantity(it *license.Item) string {
 	}
 	if it.MachinesPerUser > 0 {
 		text += ", each on up to " + words.Plural(it.MachinesPerUser, "machine", "machines")
+	}
+	return text
+}
+
+// Most is the most that can be in use under an item, with its tolerance or its overuse budget [FILE-7]: "at most 6
+// devices, including a tolerance of 10 %".
+func Most(it *license.Item) string {
+	if it.ChargeWay == license.Domain {
+		return "unlimited use under its domains"
+	}
+	if unit := UnitOf(it); HasBudget(it) {
+		return fmt.Sprintf("any number of %s at a time, until %s %s-slots above the quota of %s are spent",
+			unit.Many, words.Number(it.OveruseSlots()), unit.One, words.Number(it.Quota))
+	}
+	limit := *it
+	limit.Quota = it.Limit()
+	text := "at most " + Quantity(&limit)
+	if limit.Quota > it.Quota {
+		text += fmt.Sprintf(", including a tolerance of %d %%", it.TolerancePercent())
+	}
+	if it.ChargeWay.Metered() && it.Credit == 0 {
+		text += ", plus uses under grants that are still valid then"
 	}
 	return text
 }

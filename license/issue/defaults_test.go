@@ -16,7 +16,14 @@ func TestDefaults(t *testing.T) {
 		given, want []license.Field
 	}{
 		{Defaults{}, nil, nil},
-		{Usual(), nil, fields("FreeCap", "3")},
+		{Usual(), nil, fields("FreeCap", "3", "Machine", "bound", "Tolerance", "0", "Modules", "none")},
+		{Defaults{"free-cap", "trial-without-grace"}, fields("UpdatesUntil", "2026-06-30"),
+			fields("UpdatesUntil", "2026-06-30", "FreeCap", "3")}, // as 1.3.0 stored it
+		{Defaults{"no-tolerance"}, nil, fields("Tolerance", "0")},
+		{Defaults{"no-tolerance"}, fields("Tolerance", "5"), fields("Tolerance", "5")},
+		{Defaults{"named-modules"}, nil, fields("Modules", "none")},
+		{Defaults{"named-modules"}, fields("Modules", "all"), nil},
+		{Defaults{"undated-refused"}, nil, nil},
 		{Defaults{"free-cap"}, fields("OfflineFor", "3d"), fields("OfflineFor", "3d", "FreeCap", "3")},
 		{Defaults{"free-cap"}, fields("FreeCap", "9"), fields("FreeCap", "9")},
 		{Defaults{"free-cap-unless-offline-for"}, nil, fields("FreeCap", "3")},
@@ -25,8 +32,8 @@ func TestDefaults(t *testing.T) {
 		{Defaults{"machine-bound"}, fields("Machine", "any"), fields("Machine", "any")},
 		{Defaults{"machine-bound"}, fields("Deployment", "browser"), fields("Deployment", "browser")},
 	} {
-		item := slices.Concat(seats, c.given)
-		if got := c.defaults.Apply(item)[len(seats):]; !slices.Equal(got, c.want) {
+		items, err := c.defaults.Apply([][]license.Field{slices.Concat(seats, c.given)}, nil)
+		if got := items[0][len(seats):]; err != nil || !slices.Equal(got, c.want) {
 			t.Errorf("%v give %v for an item with %v, want %v", c.defaults, got, c.given, c.want)
 		}
 	}

@@ -19,7 +19,8 @@ func DoubtsOfNamed(f *license.File, at int64, named func(item int, field string)
 		if it.Revoked { // on purpose
 			continue
 		}
-		for _, doubt := range append(idleTerms(it, named(i, "OfflineFor")), permitsNothing(it, at), tooShort(it)) {
+		ofItem := append(idleTerms(it, named(i, "OfflineFor")), permitsNothing(it, at), tooShort(it), givenAway(it, f))
+		for _, doubt := range append(ofItem, tooCostly(it)...) {
 			if doubt != "" {
 				doubts = append(doubts, "item "+it.ID+" "+doubt)
 			}
@@ -39,6 +40,17 @@ func permitsNothing(it license.Item, at int64) string {
 		return "has a quota of 0, so nobody can use it"
 	}
 	return ""
+}
+
+// tooCostly names the modules that a token pool can never serve [MOD-3].
+func tooCostly(it license.Item) (doubts []string) {
+	for _, cost := range it.Tokens {
+		if it.Quota > 0 && uint64(cost.Tokens) > it.Quota {
+			doubts = append(doubts, fmt.Sprintf("has a quota of %d, so nobody can use %s, which costs %d tokens",
+				it.Quota, license.ModulesInWords(cost.Module), cost.Tokens))
+		}
+	}
+	return doubts
 }
 
 // idleTerms are the terms that a file may have, and that do nothing in this item [ACT-5].

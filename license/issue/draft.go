@@ -18,17 +18,15 @@ import (
 // A header without LicenseId or Bindings gets an id made of date and chance, and
 // both bindings; items get the terms that new ones name, see [Usual], and
 // start now if they don't say when. The error lists every fault of the description.
-func Draft(d Description, at int64) (f *license.File, err error) {
+func Draft(d Description, at int64) (*license.File, error) {
 	header := withDefault(Spelled(d.Header), "Bindings", "key, hardware")
 	header = withDefault(header, "LicenseId", NewLicenseID(at))
 	if d.Model.Name == TrialModel {
 		header = withDefault(header, "Trial", license.TrialFirst.String())
 	}
-	items := make([][]license.Field, len(d.Items))
-	for i := range d.Items {
-		if items[i], err = d.withDefaults(d.Items[i], at); err != nil {
-			return nil, err
-		}
+	items, err := d.newItems(names(header, "Trial"), nil, at)
+	if err != nil {
+		return nil, err
 	}
 	return license.Draft(header, items, at)
 }
@@ -60,12 +58,14 @@ func NewLicenseID(at int64) string {
 type Description struct {
 	Header []license.Field
 	Items  [][]license.Field
-	// Model fills in what the items leave out.
+	// Model fills in what the items leave out. An item can name its own in the field Model.
 	Model Model
+	// Server is the version of the customer's server, see [Defaults.For].
+	Server string
 }
 
 // ParseDescription reads a description in YAML: fields under their own names, the
-// items in a list called Items, lists as YAML lists or with commas, and Values also as a mapping.
+// items in a list called Items, lists as YAML lists or with commas, and Values and Tokens also as mappings.
 func ParseDescription(text []byte) (d Description, err error) {
 	root, err := input.YAML(text)
 	switch {
@@ -96,19 +96,37 @@ func ParseDescription(text []byte) (d Description, err error) {
 			d.Items = append(d.Items, fields)
 		}
 	}
-	return d, nil
+	d.Model, d.Header, err = modelIn(d.Header, Model{})
+	return d, err
 }
 
-// withDefaults is an item with the terms that new ones have.
-func (d Description) withDefaults(item []license.Field, at int64) ([]license.Field, error) {
-	item, err := d.Model.Terms(withDefault(item, "Start", license.FormatTime(at)))
+// newItems returns the items with the terms of their models and the usual defaults.
+func (d Description) newItems(trial bool, issued []license.Item, at int64) ([][]license.Field, error) {
+	items := make([][]license.Field, len(d.Items))
+	for i, item := range d.Items {
+		modeled, err := d.Modeled(withDefault(item, "Start", license.FormatTime(at)))
+		if err != nil {
+			return nil, err
+		}
+		items[i] = modeled
+	}
+	return Usual().For(trial, d.Server).Apply(items, issued)
+}
+
+// Modeled returns one of the items with the terms of its own model, or else of the description's.
+func (d Description) Modeled(item []license.Field) ([]license.Field, error) {
+	line := fieldNamed(item, "Model").Line
+	model, item, err := modelIn(item, d.Model)
 	if err != nil {
 		return nil, err
 	}
-	if item, err = d.Model.dated(item); err != nil {
+	if model.Name == TrialModel && d.Model.Name != TrialModel {
+		return nil, fault(line, "Model", "only a whole license can be a trial; write this line above Items")
+	}
+	if item, err = model.Terms(item); err != nil {
 		return nil, err
 	}
-	return Usual().Apply(item), nil
+	return model.dated(item)
 }
 
 // pairs is the entries of a mapping in their order.
@@ -163,7 +181,7 @@ func textOf(field string, node *yaml.Node) (string, error) {
 		return "", nil // the license's check says that the value is missing
 	case node.Kind == yaml.ScalarNode:
 		return input.Scalar(node)
-	case node.Kind == yaml.MappingNode && field == ValuesTerm:
+	case node.Kind == yaml.MappingNode && IsMapping(field):
 		return valuesOf(node)
 	}
 	return "", fmt.Errorf("%s is a value or a list of values, such as [a, b]", field)
@@ -190,12 +208,12 @@ func valuesOf(mapping *yaml.Node) (string, error) {
 // Trial makes a trial of one item, of status New and revision 1 [FILE-4]. It lasts
 // license.TrialDays from its Start, without grace. An item that leaves them out is
 // called trial, is charged by device-monthly, has the largest quota that a trial
-// may have, and starts now.
-func Trial(header, item []license.Field, at int64) (*license.File, error) {
+// may have, and starts now. server is as in [Description].
+func Trial(header, item []license.Field, server string, at int64) (*license.File, error) {
 	model, err := ParseModel(TrialModel)
 	if err != nil {
 		return nil, err
 	}
 	item = withDefault(item, "ItemId", "trial")
-	return Draft(Description{Header: header, Items: [][]license.Field{item}, Model: model}, at)
+	return Draft(Description{Header: header, Items: [][]license.Field{item}, Model: model, Server: server}, at)
 }

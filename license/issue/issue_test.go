@@ -107,7 +107,7 @@ func TestSignerOpensItsOwn(t *testing.T) {
 // A trial that says nothing of itself has all that a trial may have. [FILE-4]
 func TestTrial(t *testing.T) {
 	header := append(make([]license.Field, 0, 8), fields("OrganizationID", "100")...)
-	f, err := Trial(header, fields("Product", "reader"), at)
+	f, err := Trial(header, fields("Product", "reader"), "", at)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -119,11 +119,11 @@ func TestTrial(t *testing.T) {
 	if all := header[:cap(header)]; all[1] != (license.Field{}) {
 		t.Errorf("the caller's header became %v", all)
 	}
-	if f, err = Trial(header, fields("Product", "reader", "Start", "2026-05-01"), at); err != nil || license.FormatTime(f.Items[0].Expiry) != "2026-05-31T00:00:00Z" {
+	if f, err = Trial(header, fields("Product", "reader", "Start", "2026-05-01"), "", at); err != nil || license.FormatTime(f.Items[0].Expiry) != "2026-05-31T00:00:00Z" {
 		t.Errorf("a trial that starts later: %v", err)
 	}
 	var bad *Fault
-	if _, err = Trial(header, fields("Product", "reader", "Start", "soon"), at); !errors.As(err, &bad) || bad.Field != "Start" {
+	if _, err = Trial(header, fields("Product", "reader", "Start", "soon"), "", at); !errors.As(err, &bad) || bad.Field != "Start" {
 		t.Errorf("a start that is no time: %v", err)
 	}
 }
@@ -178,7 +178,7 @@ func TestReviseFaults(t *testing.T) {
 
 func TestAdditions(t *testing.T) {
 	d := Description{Items: [][]license.Field{append(fields("ItemId", "more", "Start", "2026-01-01"), scans...)}}
-	items, err := d.Additions(at)
+	items, err := d.Additions(new(license.File), at)
 	if err != nil || len(items) != 1 || items[0].ID != "more" {
 		t.Errorf("additions %+v, %v", items, err)
 	}
@@ -187,15 +187,15 @@ func TestAdditions(t *testing.T) {
 		t.Errorf("an item of a draft without Start: %+v, %v", f, err)
 	}
 	now.Header = nil
-	if items, err := now.Additions(at); err != nil || items[0].Start != at {
+	if items, err := now.Additions(new(license.File), at); err != nil || items[0].Start != at {
 		t.Errorf("an added item without Start: %+v, %v", items, err)
 	}
 	d.Header = []license.Field{{Name: "Alias", Value: "x", Line: 7}}
 	var got *Fault
-	if _, err := d.Additions(at); !errors.As(err, &got) || got.Field != "Alias" || got.Line != 7 {
+	if _, err := d.Additions(new(license.File), at); !errors.As(err, &got) || got.Field != "Alias" || got.Line != 7 {
 		t.Errorf("with a header: %v", err)
 	}
-	if _, err := (Description{Items: [][]license.Field{fields("ItemId", "x")}}).Additions(at); license.KindOf(err) != license.MissingField {
+	if _, err := (Description{Items: [][]license.Field{fields("ItemId", "x")}}).Additions(new(license.File), at); license.KindOf(err) != license.MissingField {
 		t.Errorf("an item with faults: %v", err)
 	}
 }
@@ -234,7 +234,7 @@ func TestNewItemsNameNewerDefaults(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if it := made.Items[0]; it.FreeCap != 3 || it.MachineBound {
+	if it := made.Items[0]; it.FreeCap != 3 || !it.MachineBound {
 		t.Errorf("a new item has FreeCap %d, and is bound to machines: %v", it.FreeCap, it.MachineBound)
 	}
 	old, err := license.Draft(fields("LicenseId", "L1", "OrganizationID", "100", "Bindings", "key"), [][]license.Field{append(seats, fields("ItemId", "seats", "Start", "2026-01-01")...)}, at)
@@ -248,7 +248,7 @@ func TestNewItemsNameNewerDefaults(t *testing.T) {
 	if it := next.Items[0]; it.ProtectsSeats() || it.OfflineLimit() != 0 {
 		t.Errorf("a revision gave an old item new terms: %+v", it)
 	}
-	if newer := Newer(next.Items); len(newer) != 2 || newer[1].Field != "Machine" || newer[0].Item != "seats" || newer[0].Field != "FreeCap" || newer[0].Value != "4" {
+	if newer := Newer(next.Items); len(newer) != 4 || newer[1].Field != "Machine" || newer[0].Item != "seats" || newer[0].Field != "FreeCap" || newer[0].Value != "4" {
 		t.Errorf("the preview shows %+v", newer)
 	}
 }
@@ -269,7 +269,7 @@ func TestSpelling(t *testing.T) {
 			t.Errorf("%s: %s, want %s; %+v", value, got, want, f.Items[0])
 		}
 	}
-	if f, err := Trial(fields("OrganizationID", "100"), fields("Product", "reader", "Start", "1.5.2026"), at); err != nil || license.FormatTime(f.Items[0].Start) != "2026-05-01T00:00:00Z" {
+	if f, err := Trial(fields("OrganizationID", "100"), fields("Product", "reader", "Start", "1.5.2026"), "", at); err != nil || license.FormatTime(f.Items[0].Start) != "2026-05-01T00:00:00Z" {
 		t.Errorf("a trial that starts later: %v", err)
 	}
 }

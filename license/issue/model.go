@@ -21,7 +21,7 @@ type Model struct {
 
 	ways     []license.ChargeWay // that fit the name; nil: any
 	fixed    []license.Field     // without these, the name would be wrong
-	defaults []license.Field
+	defaults []license.Field     // some repeat [Usual], for templates that store older Defaults
 }
 
 // Names of the models that say how long a license lasts.
@@ -98,6 +98,9 @@ func ParseModel(text string) (Model, error) {
 // Terms returns an item with the terms that the model adds, except for Start and Expiry. What the item names
 // itself stays. A term that contradicts the model is a [*Fault].
 func (m Model) Terms(item []license.Field) ([]license.Field, error) {
+	if m.ways == nil || slices.Contains(m.ways, license.ConcurrentInstance) {
+		item = withPoolChargeWay(item)
+	}
 	if m.Name == "" {
 		return item, nil
 	}
@@ -125,6 +128,31 @@ func (m Model) Terms(item []license.Field) ([]license.Field, error) {
 	return item, nil
 }
 
+// withPoolChargeWay gives an item with Tokens its only possible charge way, unless it names one.
+func withPoolChargeWay(item []license.Field) []license.Field {
+	if !names(item, "Tokens") {
+		return item
+	}
+	return withDefault(item, "ChargeWay", license.ConcurrentInstance.String())
+}
+
+// modelIn reads the field Model of a description or of one of its items, and returns the other fields. Without that
+// field, the result is the given model.
+func modelIn(fields []license.Field, otherwise Model) (Model, []license.Field, error) {
+	given, others := fieldNamed(fields, "Model"), without(fields, "Model")
+	switch {
+	case len(others) == len(fields):
+		return otherwise, fields, nil
+	case len(others) < len(fields)-1 || given.Value == "":
+		return otherwise, nil, fault(given.Line, "Model", "Model needs one line with one value; choose %s", ModelNames())
+	}
+	model, err := ParseModel(given.Value)
+	if err != nil {
+		return model, nil, fault(given.Line, "Model", "%v", err)
+	}
+	return model, others, nil
+}
+
 // applies says whether a model's default is valid for an item.
 func applies(f license.Field, item []license.Field, way license.ChargeWay) bool {
 	switch f.Name {
@@ -143,7 +171,7 @@ func (m Model) Gives(name, value string) bool {
 		slices.Contains(m.fixed, term) || slices.Contains(m.defaults, term)
 }
 
-// dated returns an item that has a Start with the Expiry that the model gives it.
+// dated returns an item with the Expiry that the model gives it. That of a trial needs a Start.
 func (m Model) dated(item []license.Field) ([]license.Field, error) {
 	switch m.Name {
 	case Perpetual:

@@ -5,10 +5,14 @@ import (
 	"strings"
 
 	"golang.org/x/mod/semver"
+
+	"muster/license"
 )
 
-// oldestServer is the first release that licenses are made for. It knows every term.
-const oldestServer = "1.3"
+const (
+	oldestServer   = "1.3" // the first release that licenses are made for
+	allTermsServer = "1.4" // the first release that knows every term
+)
 
 // ServerVersion finds the version in the output of a server's "muster --version". It refuses one before 1.3.
 func ServerVersion(text string) (string, error) {
@@ -25,4 +29,25 @@ func ServerVersion(text string) (string, error) {
 			"and give its new version", version, oldestServer)
 	}
 	return version, nil
+}
+
+// isBefore14 is false for "", an unknown version.
+func isBefore14(version string) bool {
+	return version != "" && semver.Compare(semver.MajorMinor("v"+version), "v"+allTermsServer) < 0
+}
+
+// CheckServer refuses items with a term that the customer's server does not know, because it would refuse the whole
+// license file. version is a result of [ServerVersion], or "" if it is not known.
+func CheckServer(version string, items []license.Item) error {
+	if !isBefore14(version) {
+		return nil
+	}
+	instead := map[string]string{"Tokens": "sell each module as an add-on", "Undated": "set Undated to allowed"}
+	for _, it := range items {
+		if fields := it.FieldsSince14(); len(fields) > 0 {
+			return fault(0, fields[0], "item %s has the term %s, which muster %s refuses: upgrade that server to %s "+
+				"and give its new version, or %s", it.ID, fields[0], version, allTermsServer, instead[fields[0]])
+		}
+	}
+	return nil
 }

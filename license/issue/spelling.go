@@ -54,19 +54,19 @@ func SpelledTime(text string) string {
 	return text
 }
 
-// ValuesTerm is the only term that can be written as a mapping.
-const ValuesTerm = "Values"
+// IsMapping reports whether the entries of a field are NAME=VALUE, so that it can be written as a mapping.
+func IsMapping(name string) bool { return name == "Values" || name == "Tokens" }
 
 // IsList reports whether a field of the license text has several entries.
 func IsList(name string) bool {
-	lists := []string{"Bindings", "Versions", "Modules", "Networks", "Domains", "ExtraSuffixes", ValuesTerm}
-	return slices.Contains(lists, name)
+	lists := []string{"Bindings", "Versions", "Modules", "Networks", "Domains", "ExtraSuffixes"}
+	return slices.Contains(lists, name) || IsMapping(name)
 }
 
-// entriesOf splits a list. Only the entries of Values can have blanks or semicolons in them.
+// entriesOf splits a list. Only the entries of a mapping can have blanks or semicolons in them.
 func entriesOf(name, text string) (entries []string) {
 	for _, line := range split(text, ",\r\n\u2028") {
-		if name == ValuesTerm {
+		if IsMapping(name) {
 			entries = append(entries, valuesIn(line)...)
 		} else {
 			entries = append(entries, split(line, "; ")...)
@@ -119,10 +119,10 @@ func doubtsOfValues(it license.Item) (doubts []string) {
 	return doubts
 }
 
-// ValueEntry writes an entry of a mapping as one of [ValuesTerm]. It refuses a text that would not stay one value.
+// ValueEntry writes an entry of a mapping as NAME=VALUE. It refuses a text that would not stay one value.
 func ValueEntry(name, text string) (string, error) {
 	entry := name + "=" + text
-	entries := entriesOf(ValuesTerm, pasted.Visible(entry))
+	entries := entriesOf("Values", pasted.Visible(entry))
 	if strings.ContainsAny(name, "=") || len(entries) > 1 || strings.Contains(text, ",") {
 		return "", fmt.Errorf("%q would be read as several values; leave out commas, line breaks and a second =", entry)
 	}

@@ -39,8 +39,8 @@ func UseCommand() *cobra.Command {
 		Long: `Count COUNT uses, by default 1. Call it before the work. Inside "muster run", it counts for that job.
 
 With exit code 0, the uses count exactly once. If no server answers, a stored grant serves, and the uses wait on disk
-for the next call. Calls succeed while any quota is left, so the last ones can exceed it, unless the license has Credit.
-A COUNT above twice the quota, or above the Credit, is refused.
+for the next call. A COUNT above the rest of the quota, or above the license's Credit, is refused. A tolerance above
+the quota serves only calls with a COUNT of 1.
 
 With another exit code, nothing was counted:
   124  the quota is used up, COUNT is too large for the license, or all seats are taken
@@ -146,7 +146,7 @@ func (c *counter) add(ctx context.Context, s *spool.Spool) error {
 	return err
 }
 
-// checkCount refuses a count that can never fit the license.
+// checkCount refuses a count that does not fit the license [FILE-7].
 func (c *counter) checkCount(ctx context.Context, s *spool.Spool) error {
 	g := s.Grant()
 	if g == nil || license.IsDeviceLicense(c.key) {
@@ -160,24 +160,26 @@ func (c *counter) checkCount(ctx context.Context, s *spool.Spool) error {
 			g.Credit, c.count)
 	}
 	if left, known := s.Remaining(); known && uint64(c.count) > left {
-		return c.checkQuota(ctx)
+		return c.checkRest(ctx, g, left)
 	}
 	return nil
 }
 
-// checkQuota compares with twice the whole quota: a device does not know the tolerance, which is at most 100 %. The
-// rest is no limit, since the server goes on with the next item only when one is used up.
-func (c *counter) checkQuota(ctx context.Context) error {
-	items, _ := c.listItems(ctx, true) // offline, the stored grant decides
-	quota := uint64(0)
+// checkRest refuses a count above the rest of all items. left is the rest of the granted item. The others count too,
+// because the server goes on with the next item only when this one is used up.
+func (c *counter) checkRest(ctx context.Context, g *license.Grant, left uint64) error {
+	items, err := c.listItems(ctx, true) // offline, only the granted item is known
+	if err == nil && c.count == 1 {
+		return nil // the server has just granted a use, within a tolerance that devices don't know
+	}
 	for _, it := range items {
-		if it.ChargeWay.Metered() {
-			quota += it.Quota
+		if it.ChargeWay == g.ChargeWay && it.Name != g.LicenseID+"/"+g.ItemID {
+			left += it.Free
 		}
 	}
-	if quota > 0 && uint64(c.count) > 2*quota {
-		return fmt.Errorf("%d uses are more than the whole quota of %d: check COUNT, or ask the vendor for more",
-			c.count, quota)
+	if uint64(c.count) > left {
+		return fmt.Errorf("COUNT is %d, but the rest of the quota is %d: count fewer uses, or ask the vendor for more",
+			c.count, left)
 	}
 	return nil
 }

@@ -3,7 +3,6 @@ package released
 import (
 	"encoding/json"
 	"fmt"
-	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -75,8 +74,8 @@ func (s shop) checkTemplates(t *testing.T, r release, want string) {
 		s.deploy(t)
 	}
 	s.must(t, "PUT", "templates/new", shopTemplates["seats"], nil)
-	s.checkBound(t, `"template": "new"`, r == bindingRelease)
-	s.checkBound(t, `"items": [`+yearlySeats+`]`, r == bindingRelease)
+	s.checkBound(t, `"template": "new"`, true)
+	s.checkBound(t, `"items": [`+yearlySeats+`]`, true)
 }
 
 // bindingRelease bound new items to machines by default. OfflineFor without FreeCap had no effect in it.
@@ -114,29 +113,4 @@ func TestTemplatesBindAgain(t *testing.T) {
 		s.checkBound(t, `"template": "new"`, false)
 		s.checkOfflineTime(t, bindingRelease)
 	})
-}
-
-// Commands say when they leave a new item unbound, and how to bind it.
-func TestUnboundItemsAreNamed(t *testing.T) {
-	p, dir := todays(t), t.TempDir()
-	staff, _ := startActivation(t, p, dir)
-	shop{staff.asMachine(t)}.deploy(t)
-	p.must(t, dir, "muster-vendor", "keygen", "--vendor", "Acme Inc", "--out", "vendor.key")
-	write(t, filepath.Join(dir, "more.yaml"),
-		[]byte("Items: [{ItemId: more, Product: reader, ChargeWay: scan, Quota: 5, Expiry: never}]\n"))
-	const item = " --key vendor.key --organization 1 --product reader --charge-way device-yearly --quota 3"
-	const sale = "entitlement create --data vendor --name Customer --template seats"
-	for _, c := range []struct{ line, advice string }{
-		{"draft --expiry never -o draft.lic" + item, "--machine bound"},
-		{"revise --key vendor.key --add-from more.yaml draft.lic", "Machine: bound"},
-		{"trial" + item, "--machine bound"},
-		{"trial --machine any" + item, ""},
-		{sale, "--term Machine=bound"},
-		{sale + " --term Machine=bound", ""},
-	} {
-		got := p.stderrOf(t, dir, "muster-vendor "+c.line)
-		if strings.Contains(got, "not bound") != (c.advice != "") || !strings.Contains(got, c.advice) {
-			t.Errorf("%s says %q, want the advice %q", c.line, got, c.advice)
-		}
-	}
 }
