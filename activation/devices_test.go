@@ -87,7 +87,9 @@ func TestStaffLicensesADevice(t *testing.T) { // [ALONE-2]
 // The staff is asked before it licenses a code that identifies no machine.
 func TestCodeWithoutAMachine(t *testing.T) {
 	b := newBed(t)
-	v, path := b.owner(), "entitlements/"+b.soldForOneDevice().License+"/device-licenses"
+	sold := "entitlements/" + b.soldForOneDevice().License
+	b.call("PATCH", sold, `{"terms": {"Machine": "any"}}`, nil)
+	v, path := b.owner(), sold+"/device-licenses"
 	code := license.DeviceCode{Client: license.UUID{7}}.String()
 	page := v.sends(path, 422, "code", code)
 	var list api.DeviceLicenseList

@@ -63,7 +63,7 @@ func TestMachineTick(t *testing.T) {
 		article, tick, want string
 	}{{"reader-pro", "bound", "bound"}, {"reader-pro", "any", ""}, {"tick", "bound", "bound"}, {"tick", "any", ""}, {"none", "any", ""}, {"none", "bound", "bound"}} {
 		form := v.filled("new-entitlement?template="+c.article, "entitlements")
-		if ticked := slices.Contains(form, "bound"); ticked != (c.article == "tick") {
+		if ticked := slices.Contains(form, "bound"); ticked != (c.article != "none") {
 			t.Errorf("%s: at first the tick is %v", c.article, ticked)
 		}
 		if sold, page := sell(c.article, "machine", c.tick); sold["Machine"] != c.want {

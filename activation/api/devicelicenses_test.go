@@ -169,7 +169,7 @@ func TestDeviceLicenseAheadAndLonger(t *testing.T) { // [ALONE-4] [PER-1]
 		t.Errorf("without a last day, it lasts until %s, want the end of the grace", l.LastDay)
 	}
 	var preview Amended
-	b.call("PATCH", "entitlements/"+e.License, `{"terms": {"UpdatesUntil": "2027-01-31"}, "preview": true}`, 200, &preview)
+	b.call("PATCH", "entitlements/"+e.License, `{"terms": {"UpdatesUntil": "2027-01-31", "Undated": "allowed"}, "preview": true}`, 200, &preview)
 	if len(preview.Losses) != 2 {
 		t.Errorf("the losses are %q, want the updates of both items", preview.Losses)
 	}

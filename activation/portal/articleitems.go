@@ -107,7 +107,7 @@ func fillItems(t *api.Template, form url.Values) error {
 	}
 	giveIDs(t.Items)
 	if !model.Gives(machineTerm, bound) {
-		fillMachine(form, t.Items, before)
+		fillMachine(form, t, before)
 	}
 	return nil
 }

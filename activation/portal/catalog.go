@@ -46,7 +46,7 @@ func readCatalog(x *pageRequest) (*catalogPage, error) {
 	if err := x.api.Get("products", &data.ProductList); err != nil {
 		return nil, err
 	}
-	if err := x.readArticles(&data.TemplateList); err != nil {
+	if err := x.api.Get("templates", &data.TemplateList); err != nil {
 		return nil, err
 	}
 	query := x.R.URL.Query()

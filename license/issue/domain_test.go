@@ -16,7 +16,7 @@ func TestDomainWithoutQuota(t *testing.T) {
 		t.Errorf("the warning is %q, want one that names revoking", got)
 	}
 	var summary strings.Builder
-	if err := WriteSummary(&summary, f); err != nil || !strings.Contains(summary.String(), "0, domain; unlimited") {
+	if err := WriteSummary(&summary, f); err != nil || !strings.Contains(summary.String(), "unlimited use") {
 		t.Errorf("the summary does not call the item unlimited (%v):\n%s", err, &summary)
 	}
 }

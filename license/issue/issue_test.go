@@ -217,7 +217,7 @@ func TestViews(t *testing.T) {
 	}
 	for words, f := range map[string]*license.File{"valid, by key": f, "NOT CHECKED": unverified} {
 		var out bytes.Buffer
-		if err := WriteSummary(&out, f); err != nil || !strings.Contains(out.String(), words) || !strings.Contains(out.String(), "10, scan; served up to 11") {
+		if err := WriteSummary(&out, f); err != nil || !strings.Contains(out.String(), words) || !strings.Contains(out.String(), "at most 10 scans") {
 			t.Errorf("summary %s, %v, want %q", &out, err, words)
 		}
 		data, err := json.Marshal(ViewOf(f))

@@ -159,7 +159,7 @@ func (c *counter) checkCount(ctx context.Context, s *spool.Spool) error {
 		return fmt.Errorf("the license's Credit allows at most %d uses at once: count the %d in smaller parts",
 			g.Credit, c.count)
 	}
-	if left, known := s.Remaining(); known && uint64(c.count) > left {
+	if left, known := s.Remaining(); known && g.Credit == 0 && uint64(c.count) > left { // credit never exceeds the rest
 		return c.checkRest(ctx, g, left)
 	}
 	return nil

@@ -269,11 +269,14 @@ func TestRunLosesLicense(t *testing.T) { // [TOOL-1]
 	})
 }
 
-func TestUseMayExceedTheQuotaAtOnce(t *testing.T) { // [TOOL-1]
+func TestUseRefusesMoreThanTheRest(t *testing.T) { // [TOOL-1] [FILE-7]
 	t.Parallel()
 	h := newJobHost(t, rehearse(t, "--quota=100").key)
-	h.ends(0, "", "muster use 105")
-	h.wantUsed(105)
+	h.ends(0, "", "muster use 98")
+	h.ends(124, "the rest of the quota is 2", "muster use 3")
+	h.ends(0, "", "muster use 2")
+	h.ends(124, "", "muster use")
+	h.wantUsed(100)
 }
 
 func TestUse(t *testing.T) { // [TOOL-1]
@@ -281,7 +284,7 @@ func TestUse(t *testing.T) { // [TOOL-1]
 	r := rehearse(t, "--quota=100", "--modules=QR,1D", "--grant=1h")
 	h := newJobHost(t, r.key)
 	h.ends(125, "COUNT", "muster use many")
-	h.ends(124, "whole quota of 100", "muster use 5000")
+	h.ends(124, "the rest of the quota is 100", "muster use 5000")
 	h.ends(0, "", "muster use")
 	h.ends(125, "module", "muster use --module OCR")
 	h.ends(0, "", "muster run -- muster use 4 --module QR")

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"path/filepath"
+	"reflect"
 	"strconv"
 	"strings"
 	"testing"
@@ -167,4 +168,34 @@ func (s *server) counted(t *testing.T, id string) (usage struct{ Uses, Held uint
 		}
 	}
 	return usage
+}
+
+// Each stored license file has the terms in force that the last release finds in it: its limit, overuse budget,
+// modules, binding and all others. [FILE-6] [FILE-7]
+func TestLicensesGrantWhatTheyDid(t *testing.T) {
+	last, today := lastPrograms(t), todays(t)
+	withEach(t, "licenses.tar.gz", func(t *testing.T, r release) {
+		dir := unpack(t, r.file("licenses.tar.gz"))
+		write(t, filepath.Join(dir, "every-way.lic"), read(t, r.file("license.lic")))
+		files, err := filepath.Glob(filepath.Join(dir, "*.lic"))
+		if err != nil || len(files) < 2 {
+			t.Fatalf("found the license files %v: %v", files, err)
+		}
+		for _, file := range files {
+			if got, want := today.termsInForce(t, file), last.termsInForce(t, file); !reflect.DeepEqual(got, want) {
+				t.Errorf("%s has the terms\n%v\nwant\n%v", filepath.Base(file), got, want)
+			}
+		}
+	})
+}
+
+// termsInForce are the items of a license file as "inspect" shows them, without the sentence for people.
+func (p programs) termsInForce(t *testing.T, file string) []map[string]any {
+	t.Helper()
+	var view struct{ Items []map[string]any }
+	check(t, json.Unmarshal([]byte(p.must(t, filepath.Dir(file), "muster-vendor", "inspect", "--json", file)), &view))
+	for _, item := range view.Items {
+		delete(item, "permits")
+	}
+	return view.Items
 }

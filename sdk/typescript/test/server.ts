@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
 export const BIN = fileURLToPath(new URL("../../../bin/", import.meta.url));
-const TERM = `Start: 2026-01-01, Expiry: ${new Date().getUTCFullYear() + 20}-12-31`;
+const TERM = `Start: 2026-01-01, Expiry: ${new Date().getUTCFullYear() + 20}-12-31, Machine: any`;
 const LICENSE = `
 LicenseId: "100001"
 OrganizationID: "200001"
@@ -16,7 +16,7 @@ Items:
 - {ItemId: scans, Product: DBR, ChargeWay: scan, Quota: 1000000, Modules: [1D, QR], ${TERM}}
 - {ItemId: few, Product: FEW, ChargeWay: scan, Quota: 10, Tolerance: 0, ${TERM}}
 - {ItemId: credit, Product: CREDIT, ChargeWay: scan, Quota: 25, Credit: 10, ${TERM}}
-- {ItemId: seats, Product: SEAT, ChargeWay: device-yearly, Quota: 1, Tolerance: 0, FreeCap: 100, ${TERM}}
+- {ItemId: seats, Product: SEAT, ChargeWay: device-yearly, Quota: 1, Tolerance: 0, FreeCap: 100, Modules: all, ${TERM}}
 - {ItemId: site, Product: SITE, ChargeWay: domain, Quota: 1, Domains: example.com, ${TERM}}
 `;
 
