@@ -73,7 +73,7 @@ func TestImportSaysWhatIsLost(t *testing.T) { // [IMP-1]
 	g := v.upload(b.gateLicense(2, "9"))
 	g.lacks(`id="losses"`, "data-confirm=")
 	v.upload(b.gateLicense(2, "1")).has(`id="losses"`, "Gate servers: the quota falls from 2 to 1; 1 seat is over the limit")
-	v.upload(b.gateLicense(2, "1", license.Field{Name: "Modules", Value: "1D"})).has("devices are limited to the modules 1D; the quota falls")
+	v.upload(b.gateLicense(2, "1", license.Field{Name: "Modules", Value: "1D"})).has("the modules are limited to 1D; the quota falls")
 	g = v.upload(b.gateLicense(2, "2", license.Field{Name: "Revoked", Value: "true"}))
 	g.has(`alert-danger" role="alert" id="losses"`, "Gate servers: revoked, so 2 devices lose their license.", `data-confirm="Import this file?"`, "diff-loss")
 	g.lacks("Ready")

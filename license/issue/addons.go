@@ -46,13 +46,21 @@ func sellsOnlyModules(it license.Item) bool {
 	return it.TakesSeats() && len(it.Modules) > 0 && !it.NamesBase()
 }
 
-// basesOf returns the bases that serve the same applications as an item, at the same time.
-func basesOf(it license.Item, items []license.Item) (bases []license.Item) {
+// basesOf returns the bases that serve the same applications as an item. Those of another time count only if there is
+// no other: such a base may be about to be renewed.
+func basesOf(it license.Item, items []license.Item) []license.Item {
+	var bases, meanwhile []license.Item
 	for _, other := range items {
-		isBase := other.TakesSeats() && !sellsOnlyModules(other) && !other.Revoked
-		if isBase && sameApplications(it, other) && other.Start < it.Expiry && it.Start < other.Expiry {
-			bases = append(bases, other)
+		if !other.TakesSeats() || sellsOnlyModules(other) || other.Revoked || !sameApplications(it, other) {
+			continue
 		}
+		bases = append(bases, other)
+		if other.Start < it.Expiry && it.Start < other.Expiry {
+			meanwhile = append(meanwhile, other)
+		}
+	}
+	if len(meanwhile) > 0 {
+		return meanwhile
 	}
 	return bases
 }

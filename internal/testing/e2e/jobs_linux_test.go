@@ -275,7 +275,7 @@ func TestUseRefusesMoreThanTheRest(t *testing.T) { // [TOOL-1] [FILE-7]
 	h.ends(0, "", "muster use 98")
 	h.ends(124, "the rest of the quota is 2", "muster use 3")
 	h.ends(0, "", "muster use 2")
-	h.ends(124, "", "muster use")
+	h.ends(124, "used up", "muster use")
 	h.wantUsed(100)
 }
 
