@@ -115,7 +115,9 @@ func isCode(name string) bool {
 }
 
 // changeLabels are the terms whose names in the license text are unclear to buyers.
-var changeLabels = map[string]string{"Expiry": "Valid until", "Start": "Valid from", "Quota": "Quantity"}
+var changeLabels = map[string]string{
+	"Expiry": "Valid until", "Start": "Valid from", "Quota": "Quantity", "Undated": "Versions without a day of release",
+}
 
 // InWords is the change for pages and mails, with dates as people write them.
 func (c TermChange) InWords() TermChange {

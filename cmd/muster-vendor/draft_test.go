@@ -3,6 +3,7 @@ package main
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -23,5 +24,15 @@ func TestLongDescription(t *testing.T) {
 	muster(t, exitOK, "keygen", "--vendor", "Acme Inc", "--out", key)
 	if said := muster(t, exitOK, "draft", "--key", key, "--from", from); !strings.Contains(said, "- ItemId: last") {
 		t.Errorf("the draft lacks an item: %s", said)
+	}
+}
+
+func TestHelpBeginsWithTheCommonFlags(t *testing.T) {
+	_, flags, _ := strings.Cut(muster(t, exitOK, "draft", "--help"), "\nFlags:\n")
+	got := regexp.MustCompile(`(?m)^ +(?:-., )?--(\S+)`).FindAllStringSubmatch(flags, 6)
+	for i, want := range []string{"key", "organization", "product", "model", "quota", "expiry"} {
+		if got[i][1] != want {
+			t.Errorf("flag %d of the help is --%s, want --%s", i+1, got[i][1], want)
+		}
 	}
 }
