@@ -200,6 +200,7 @@ func (b *bed) useOne(s sale, key, label string) {
 	options := spool.Options{
 		Dir: b.t.TempDir(), LicenseKey: key, Vendor: ring, Use: client.Use{Product: Product}, Label: label,
 	}
+	options.Use.Released = "2026-01-01" // the perpetual license has updates until a day
 	if s.model == "named-user" {
 		options.User = "user of " + label
 	}
