@@ -252,7 +252,7 @@ var quotaRows = []row{{
 	advice: remedies{"wait for a seat": waitForSeat(waiterLeaves), "try again later": all(waiterLeaves, wait(slot))},
 }, {
 	name: "loans", code: protocol.LimitExceeded, cause: protocol.CauseLoans,
-	terms: "ChargeWay=concurrent-device Borrow=7d",
+	terms: "ChargeWay=concurrent-device OveruseBudget=1000 Borrow=7d",
 	given: another(borrow(day)), try: borrow(day), says: "no more seats can be borrowed",
 	advice: remedies{
 		"work without borrowing":                     checkIn,
