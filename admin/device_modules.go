@@ -6,13 +6,13 @@ import (
 
 	"muster/engine"
 	"muster/engine/catalog"
-	"muster/internal/itemwords"
 	"muster/internal/words"
+	"muster/license"
 )
 
 // HeldModule is a module of a token pool that a device holds [MOD-3].
 type HeldModule struct {
-	Module   string    `json:"module"`             // the module's name; "none" for a program without modules
+	Module   string    `json:"module"`             // the module's name; "none" for the base product
 	Tokens   uint16    `json:"tokens"`             // how many tokens the device holds for it
 	Until    time.Time `json:"until"`              // when the tokens are free, unless the grant is renewed
 	Borrowed bool      `json:"borrowed,omitempty"` // the module works without contact until then
@@ -28,14 +28,14 @@ func heldModules(cat *catalog.Catalog, held []engine.HeldModule) (list HeldModul
 	return list
 }
 
-// String is the list in words: "10 tokens: no module 2, CFD 8 (borrowed)". It is "" without modules.
+// String is the list in words: "10 tokens: the base product 2, CFD 8 (borrowed)". It is "" without modules.
 func (list HeldModules) String() string {
 	if len(list) == 0 {
 		return ""
 	}
 	parts, sum := make([]string, len(list)), 0
 	for i, m := range list {
-		parts[i], sum = itemwords.Module(m.Module)+" "+words.Number(m.Tokens), sum+int(m.Tokens)
+		parts[i], sum = license.ModulesInWords(m.Module)+" "+words.Number(m.Tokens), sum+int(m.Tokens)
 		if m.Borrowed {
 			parts[i] += " (borrowed)"
 		}

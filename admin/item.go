@@ -63,7 +63,7 @@ type Item struct {
 	Edition   string   `json:"edition"`             // the permitted edition; empty: any
 	// Where it may run: browser, mobile, server, desktop or embedded; empty: anywhere.
 	Deployment        string    `json:"deployment"`
-	Modules           []string  `json:"modules"`           // the permitted modules; empty: any; "none": a program without modules
+	Modules           []string  `json:"modules"`           // the permitted modules; empty: any; "none": the base product
 	ChargeWay         string    `json:"chargeWay"`         // what the quota counts
 	Quota             uint64    `json:"quota"`             // the licensed number of uses or seats
 	TolerancePercent  uint64    `json:"tolerancePercent"`  // the percent above the quota that are still served
@@ -92,7 +92,7 @@ type Item struct {
 	MachinesPerUser uint8 `json:"machinesPerUser,omitempty"` // on how many machines one person can have a seat [USER-1]
 	// The permitted use above the quota, in device-slots or instance-slots of 3 minutes [CDEV-2].
 	OveruseBudget uint64 `json:"overuseBudget,omitempty"`
-	// The tokens that each module of a token pool costs; "none" is a program without modules [MOD-3].
+	// The tokens that each module of a token pool costs; "none" is the base product [MOD-3].
 	Tokens map[string]uint16 `json:"tokens,omitempty"`
 	// With updatesUntil: applications that state no day of release are refused [FILE-7].
 	UndatedRefused bool `json:"undatedRefused,omitempty"`

@@ -6,7 +6,6 @@ import (
 
 	"muster/admin/usage"
 	"muster/engine"
-	"muster/internal/itemwords"
 	"muster/internal/web"
 	"muster/internal/words"
 	"muster/license"
@@ -34,7 +33,7 @@ type Waiter struct {
 func (w Waiter) Needs() string {
 	switch {
 	case w.Module != "":
-		return words.Plural(w.Seats, "token", "tokens") + " for " + itemwords.Module(w.Module)
+		return words.Plural(w.Seats, "token", "tokens") + " for " + license.ModulesInWords(w.Module)
 	case w.Seats > 1:
 		return words.Number(w.Seats) + " instances"
 	}

@@ -43,7 +43,7 @@ func TestTokensAreShownByModule(t *testing.T) {
 	same("the item", []any{item.Tokens, item.Usage.Held, item.Usage.Tokens}, "[map[CFD:8 none:2] 12 map[CFD:8 none:4]]")
 	var device Device
 	get("devices/"+license.UUID(yearly(1).UUID).String(), &device)
-	same("the device", device.Seats[0].Modules, "10 tokens: no module 2, CFD 8")
+	same("the device", device.Seats[0].Modules, "10 tokens: the base product 2, CFD 8")
 	var holders SeatHolders
 	get("items/"+name+"/seats", &holders)
 	same("the holders", len(holders.Longest[0].Modules)+len(holders.Longest[1].Modules), "3")
@@ -60,7 +60,7 @@ func TestTokensAreShownByModule(t *testing.T) {
 	same("the statistics", peaks, "map[CFD:8 none:4]")
 	var report Report
 	get("report?period=2026-11", &report)
-	same("the report", report.Items[1].TokensText(), "most tokens at a time: CFD 8, no module 4")
+	same("the report", report.Items[1].TokensText(), "most tokens at a time: CFD 8, the base product 4")
 	same("the need", report.Items[1].Needed, "20")
 	if want := `muster_item_module_tokens{item="` + name + `",module="CFD"} 8`; !strings.Contains(b.metrics(), want) {
 		t.Errorf("the metrics lack %s", want)

@@ -51,6 +51,7 @@ func TestItemViewHasEveryTerm(t *testing.T) {
 		Domains: []string{"a"}, ExtraSuffixes: []string{"b"}, FreeCap: 8, OveruseBudget: 9, SlotCeiling: 10, Credit: 11,
 		ActiveTime: 12, MachineBound: true, Values: license.Values{{Name: "n", Text: "t"}}, UpdatesUntil: 86400,
 		Borrow: 13, Every: license.EveryYear, MachinesPerUser: 14, Revoked: true,
+		Tokens: []license.ModuleCost{{Module: "m", Tokens: 15}}, UndatedRefused: true,
 	}
 	var view Item
 	view.setTerms(&catalog.Item{Terms: &catalog.Terms{Item: all, Ceiling: 10}})

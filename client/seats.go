@@ -46,7 +46,7 @@ type ItemSeats struct {
 	Holders     []Holder          `json:"holders,omitempty"`
 }
 
-// ModuleTokens is a module of a token pool. The name "none" stands for a program without modules.
+// ModuleTokens is a module of a token pool. The name "none" stands for the base product.
 type ModuleTokens struct {
 	Name string `json:"name"`
 	Cost uint64 `json:"cost"` // tokens for one device

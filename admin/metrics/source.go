@@ -62,7 +62,7 @@ var (
 		"The used share of all quotas, or overuse budgets, that serve the item's requests; only for items that share requests with other items.")
 
 	descTokens = prometheus.NewDesc("muster_item_module_tokens",
-		"Tokens that devices hold for a module (none: programs without modules); only for token pools.",
+		"Tokens that devices hold for a module (none: the base product); only for token pools.",
 		[]string{"item", "module"}, nil)
 
 	descProjectUses  = projectDesc("muster_project_item_uses", "Scans or pages of the item that came through the project.")

@@ -150,7 +150,7 @@ type moduleRow struct {
 func (p *itemPage) Modules() (rows []moduleRow) {
 	held := p.Item.Usage.Tokens
 	for _, module := range slices.Sorted(maps.Keys(held)) {
-		rows = append(rows, moduleRow{module, itemwords.Module(module), p.Item.Tokens[module], held[module]})
+		rows = append(rows, moduleRow{module, license.ModulesInWords(module), p.Item.Tokens[module], held[module]})
 	}
 	return rows
 }

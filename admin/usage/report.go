@@ -155,12 +155,7 @@ func (r *ItemReport) NeededText() string {
 }
 
 // TokensText is Tokens in words; "" if there are none.
-func (r *ItemReport) TokensText() string {
-	if len(r.Tokens) == 0 {
-		return ""
-	}
-	return "most tokens at a time: " + itemwords.TokensByModule(r.Tokens)
-}
+func (r *ItemReport) TokensText() string { return itemwords.MostTokens(r.Tokens) }
 
 // Period is the time that a report covers.
 type Period struct {

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"muster/engine/catalog"
-	"muster/internal/itemwords"
 	"muster/internal/web"
+	"muster/license"
 )
 
 // Write answers with the statistic, its largest series first. CSV is for programs, and keeps the names and times of
@@ -77,7 +77,7 @@ func (s *Statistics) Label(line *DataLine, itemTitle func(name string) string) s
 	case s.Measure == "uses":
 		return line.Name
 	case s.Measure == "tokens":
-		return itemwords.Module(line.Name)
+		return license.ModulesInWords(line.Name)
 	case measureLabels[line.Name] != "":
 		return measureLabels[line.Name]
 	}

@@ -94,3 +94,12 @@ func givenAway(it license.Item, f *license.File) string {
 	}
 	return ""
 }
+
+// lacksBase warns of a token pool under which no application can start without a module; "" for any other item.
+func lacksBase(it license.Item, f *license.File) string {
+	if !it.IsTokenPool() || it.NamesBase() || it.DependsOn != "" || len(basesOf(it, f.Items)) > 0 {
+		return ""
+	}
+	return fmt.Sprintf("serves no application that starts without a module, as one with features does; "+
+		"give the base product a cost, as in \"%s=1\", or an item of its own", license.NoModule)
+}

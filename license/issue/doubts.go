@@ -19,7 +19,8 @@ func DoubtsOfNamed(f *license.File, at int64, named func(item int, field string)
 		if it.Revoked { // on purpose
 			continue
 		}
-		ofItem := append(idleTerms(it, named(i, "OfflineFor")), permitsNothing(it, at), tooShort(it), givenAway(it, f))
+		ofItem := append(idleTerms(it, named(i, "OfflineFor")), permitsNothing(it, at), tooShort(it), givenAway(it, f),
+			lacksBase(it, f))
 		for _, doubt := range append(ofItem, tooCostly(it)...) {
 			if doubt != "" {
 				doubts = append(doubts, "item "+it.ID+" "+doubt)

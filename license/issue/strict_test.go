@@ -161,12 +161,16 @@ func TestRevisionGetsOnlyTheDefaultsOfItsChanges(t *testing.T) { // [FILE-6] [FI
 	}
 }
 
-func TestModuleThatCostsMoreThanThePool(t *testing.T) { // [MOD-3]
+func TestPoolThatServesTooLittle(t *testing.T) { // [MOD-3]
 	f, err := drafted(t, "Tokens: {CFD: 21, FEA: 20}")
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := []string{"item a has a quota of 20, so nobody can use CFD, which costs 21 tokens"}
+	want := []string{
+		"item a serves no application that starts without a module, as one with features does; " +
+			`give the base product a cost, as in "none=1", or an item of its own`,
+		"item a has a quota of 20, so nobody can use CFD, which costs 21 tokens",
+	}
 	if got := Doubts(f, at); !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}

@@ -108,7 +108,7 @@ func purchases(seats, scans string, now time.Time) []purchase {
 		}},
 		{"100006", office, "load-studio", "Load Studio", "floating", inDays(365 - historyDays), []terms{
 			{"ItemId": "tokens", "Description": "Load Studio", "Product": "LoadStudio", "Borrow": "14d",
-				"ChargeWay": "concurrent-instance", "Quota": "40", "Tokens": "Packing=8, Forecast=5, Viewer=1"},
+				"ChargeWay": "concurrent-instance", "Quota": "40", "Tokens": "none=1, Packing=8, Forecast=5"},
 		}},
 	}
 }
@@ -198,7 +198,7 @@ func (c *company) addDesks() {
 		d.offline, d.waits = i == 0, first > 0
 	}
 	// A token pool with room for all its workstations.
-	for i, module := range []string{"Packing", "Packing", "Forecast", "Forecast", "Viewer", "Viewer", "Viewer"} {
+	for i, module := range []string{"Packing", "Packing", "Forecast", "Forecast", "none", "none", "none"} {
 		d := add(fmt.Sprintf("studio-workstation-%d", i+1), "100006/tokens", "LoadStudio",
 			&planner{from: c.at(0, i), until: c.now}, module)
 		d.use.Modules = d.modules

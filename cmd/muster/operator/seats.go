@@ -59,7 +59,7 @@ func writeSeats(out io.Writer, list *sdk.SeatList) error {
 		fmt.Fprintf(w, "%s (%s): %s\n", cmp.Or(it.Description, it.Product), it.Name, seatWords(&it))
 		for _, m := range it.Modules {
 			fmt.Fprintf(w, "  %s\t%s in use, %d per device\n",
-				itemwords.Module(m.Name), words.Plural(m.Held, "token", "tokens"), m.Cost)
+				license.ModulesInWords(m.Name), words.Plural(m.Held, "token", "tokens"), m.Cost)
 		}
 		for _, h := range it.Holders {
 			fmt.Fprintf(w, "  %s\t%s\n", cmp.Or(h.Label, "(no label)"), holderWords(&h))
@@ -74,7 +74,7 @@ func holderWords(h *sdk.Holder) string {
 	}
 	names := make([]string, len(h.Modules))
 	for i, name := range h.Modules {
-		names[i] = itemwords.Module(name)
+		names[i] = license.ModulesInWords(name)
 	}
 	return words.Plural(h.Seats, "token", "tokens") + " for " + strings.Join(names, ", ")
 }

@@ -76,6 +76,7 @@ Away from the server, give the license key or its file, --product and --vendor-k
 	f.StringVar(&t.use.Product, "product", "", "product code of the application (default: the one that the project is licensed for)")
 	f.StringSliceVar(&t.use.Modules, "modules", nil, "modules that it wants")
 	f.Uint32Var(&t.use.Version, "product-version", 1, "major version of the application")
+	f.StringVar(&t.use.Released, "released", "", "day of the application's release, such as 2027-03-01")
 	f.StringVar(&t.use.Edition, "edition", "", "edition of the application")
 	f.StringVar(&t.use.Deployment, "deployment", "desktop", "browser, mobile, server, desktop or embedded")
 	f.StringSliceVar(&t.vendorKeys, "vendor-key", nil, "file with the vendor's public key, to verify the grant with (default: those that the server trusts)")
