@@ -27,6 +27,8 @@ import (
 type (
 	// App is a licensed application. It renews its grant and sends usage until it is closed.
 	App = spool.App
+	// Feature holds the seat or the tokens of one module. App.Feature makes one.
+	Feature = spool.Feature
 	// Option changes how [Start] works. A function literal can set any field of [StartOptions].
 	Option = spool.Option
 	// StartOptions are all settings of [Start].
@@ -87,6 +89,9 @@ func WithWait(d time.Duration) Option { return spool.WithWait(d) }
 func WithWaitForSeat(d time.Duration, position func(int)) Option {
 	return spool.WithWaitForSeat(d, position)
 }
+
+// WithKeepSeat keeps floating and server seats after App.Close, until their grants end.
+func WithKeepSeat() Option { return spool.WithKeepSeat() }
 
 // WithCloseAtSignal calls App.Close at SIGTERM, SIGHUP and Ctrl-C. It is for programs that don't handle these signals.
 func WithCloseAtSignal() Option { return spool.WithCloseAtSignal() }

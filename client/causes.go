@@ -41,11 +41,11 @@ var causeTexts = map[int]text{
 	},
 	causeKey(protocol.MoreThanQuota, protocol.CauseCap): {
 		"more was asked for than the project's cap of {amount}",
-		"ask for fewer instances, or ask the operator to raise the cap",
+		"ask for fewer instances or modules, or ask the operator to raise the cap",
 	},
 	causeKey(protocol.MoreThanQuota, protocol.CauseReserve): {
 		"more was asked for than the reserves of other projects leave",
-		"ask for fewer instances, or ask the operator to lower their unused reserve of {amount}",
+		"ask for fewer instances or modules, or ask the operator to lower their unused reserve of {amount}",
 	},
 	causeKey(protocol.SeatFreed, protocol.CauseRevoked): {
 		"a new revision of the license has ended this grant", "check in again, or ask the operator for another license",

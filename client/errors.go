@@ -115,6 +115,10 @@ func (u *Use) mismatched(code protocol.Code) (value, option string) {
 		return u.Edition, "edition"
 	case protocol.NothingFits:
 		return strings.Join(u.Modules, ", "), ""
+	case protocol.UpdatesEnded:
+		if u.Released == "" {
+			return "", sentences.ReleasedOption
+		}
 	case protocol.DomainMismatch, protocol.ValidationMismatch:
 		return u.Validation, ""
 	}
@@ -152,7 +156,7 @@ var texts = map[protocol.Code]text{
 	protocol.NoSuchProject:      {"the server has no such project", "ask the operator for a current license key"},
 	protocol.WrongPassword:      {"the session password is wrong", "it was probably changed; ask the operator for a current license key"},
 	protocol.DomainMismatch:     {"the domain is not licensed", "use a licensed domain; the operator can add one to the project, the vendor to the license"},
-	protocol.NothingFits:        {"nothing in the project has the modules asked for", "ask for fewer modules, or have the operator import a license with them"},
+	protocol.NothingFits:        {"nothing in the project has the modules asked for", "ask for fewer modules at once, or have the operator import a license with them"},
 	protocol.BadProjectID:       {"the project id is malformed", "copy the license key again, whole"},
 	protocol.ProductMismatch:    {"the project has no license for this product", "have the operator import one, or use another project's key"},
 	protocol.VersionMismatch:    {"the license does not cover this major version", "use a covered version, or ask the vendor for an upgrade"},
@@ -171,7 +175,7 @@ var texts = map[protocol.Code]text{
 	protocol.UpdatesEnded:       {"this release of the application is newer than the license's updates", "use an earlier release, or ask the vendor to extend the updates"},
 	protocol.BorrowNotLicensed:  {"the license does not allow borrowing a seat", "stay in reach of the license server, or ask the vendor for a license that allows it"},
 	protocol.BorrowTooLong:      {"the license does not allow borrowing a seat for so long", "choose an earlier day"},
-	protocol.MoreThanQuota:      {"more was asked for than the quota", "ask for fewer instances, or raise the quota with the vendor"},
+	protocol.MoreThanQuota:      {"more was asked for than the quota", "ask for fewer instances or modules, or raise the quota with the vendor"},
 	protocol.TooManyMachines:    {"this user is on too many machines", "give the seat back on another machine, or ask the operator to free it"},
 	protocol.Clone:              {"this device was copied: another one presents the same identity", "reset one copy's client state, then have the operator clear the device"},
 	protocol.SeatFreed:          {"the operator freed this device's seat", "check in again"},

@@ -73,7 +73,7 @@ func (a *Adder) run(interval time.Duration) {
 // Add counts usage of a module, with the errors of [Spool.Add] for a wrong module or count. Where the license
 // limits unreported usage, it writes at once, so that the limit holds.
 func (a *Adder) Add(module string, count uint32) error {
-	key, g := a.spool.options.key(), a.spool.Grant()
+	key, g := a.spool.options.key(), a.spool.countingGrant()
 	if _, err := checkCount(g, module, count); err != nil || count == 0 {
 		return err
 	}
@@ -102,7 +102,7 @@ func (a *Adder) AddCode(module, code string) (counted bool, err error) {
 // write calls take once, for the sum. With false take is never called, and each use has to go through Add.
 // It is only for muster itself.
 func (a *Adder) Attach(module string, take func() uint64) bool {
-	key, g := a.spool.options.key(), a.spool.Grant()
+	key, g := a.spool.options.key(), a.spool.countingGrant()
 	if _, err := checkCount(g, module, 1); err != nil || g.Credit > 0 {
 		return false
 	}

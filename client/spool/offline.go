@@ -90,11 +90,6 @@ func (s *Spool) noteRefusal() {
 	}
 }
 
-// FinishSoon is [Spool.Finish] for a program that has named no time to wait. It is only for muster itself.
-func (s *Spool) FinishSoon(ctx context.Context) error {
-	return s.options.patience.Wait(ctx, timing.LastSend, s.Finish)
-}
-
 // renewBriefly gives a renewal that is due a moment: a short program would never renew in the background.
 func (s *Spool) renewBriefly(ctx context.Context) error {
 	if s.options.hosted == nil { // in a hurry, the portal is not asked

@@ -181,6 +181,15 @@ func keeping(path, licenseKey string, ring *license.KeyRing) (*client.Client, er
 
 func writeDurably(path string, b []byte) error { return files.Replace(files.OS{}, path, b) }
 
+func solve(ctx context.Context, app *muster.App) error {
+	cfd, err := app.Feature(ctx, "CFD")
+	if err != nil {
+		return err
+	}
+	defer cfd.Close()
+	return cfd.Add(1)
+}
+
 // TestApplication runs what docs/develop/go.md shows.
 func TestApplication(t *testing.T) {
 	s := startServer()

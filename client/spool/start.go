@@ -37,6 +37,8 @@ type StartOptions struct {
 	Context context.Context
 	// Portal is set by [WithPortal].
 	Portal string
+	// KeepSeat is set by [WithKeepSeat].
+	KeepSeat bool
 }
 
 // Option changes the defaults of [Start]. Any function of this type is one.
@@ -79,7 +81,11 @@ func Start(licenseKey, vendorKey, product string, options ...Option) (*App, erro
 	if err != nil {
 		return nil, err
 	}
-	start := o.start
+	return o.startApp()
+}
+
+func (o *StartOptions) startApp() (*App, error) {
+	start, wait := o.start, o.Wait
 	if o.Portal != "" {
 		start = o.startHosted
 	}
@@ -87,6 +93,8 @@ func Start(licenseKey, vendorKey, product string, options ...Option) (*App, erro
 	if err != nil {
 		return nil, err
 	}
+	o.Wait = wait // startHosted has shortened it
+	s.features.allow(*o)
 	if g := s.Grant(); g != nil && g.Flags&license.GrantInGrace != 0 {
 		o.Problem(graceNotice(graceText(g)))
 	}
@@ -204,14 +212,16 @@ func (s *Spool) getGrant(o *StartOptions) error {
 	return err
 }
 
-// Close ends the background work, sends what waits for at most 5 seconds, and closes the spool [SDK-7].
+// Close ends the background work, sends what waits for at most 5 seconds, and closes the spool and its features
+// [SDK-7]. The device's last program also gives floating and server seats back, unless they are borrowed, or the options
+// have KeepSeat, a UUID or a User [APP-11].
+//
 // If a run has waited in vain less than a slot ago, a server has only a moment for its first answer [APP-4].
 // Usage that was not sent stays on disk for the next run: Close then returns [ErrUnsent]. Problem gets the
 // error too, since a deferred Close drops it. Further calls do nothing.
 func (a *App) Close() (err error) {
 	a.closing.Do(func() {
-		a.stop()
-		a.running.Wait()
+		a.stopBackground()
 		if err = errors.Join(a.sendLast(), a.Spool.Close()); err != nil {
 			a.problem(err)
 		}
@@ -220,11 +230,17 @@ func (a *App) Close() (err error) {
 	return err
 }
 
+func (a *App) stopBackground() {
+	a.stop()
+	a.running.Wait()
+}
+
 // ErrUnsent means that the application ends with usage that no server has acknowledged.
 var ErrUnsent = errors.New(sentences.Unsent)
 
 func (a *App) sendLast() error {
-	if err := a.FinishSoon(context.Background()); err != nil && a.Unsent() > 0 && !a.expected(err) {
+	err := a.Briefly(context.Background(), a.End)
+	if err != nil && a.Unsent() > 0 && !a.expected(err) {
 		return fmt.Errorf("%w: %w", ErrUnsent, err)
 	} else if refused(err) {
 		return err

@@ -295,6 +295,39 @@ int32_t muster_wait_next(muster_wait wait, int64_t timeout_ms, muster_progress *
 
 int32_t muster_wait_close(muster_wait wait, muster_error *error) { return simple(OP_WAIT_CLOSE, wait, 0, NULL, error); }
 
+/* open_feature makes a feature, or a wait for one. */
+static int32_t open_feature(int32_t operation, muster_client client, const char *module, uint64_t *made,
+                            muster_error *error) {
+  struct muster_request r;
+  if (made) *made = 0;
+  int32_t code = begin(&r, operation, error);
+  if (code) return code;
+  if (!made) return no_room(&r, error);
+  r.module = module;
+  if ((code = ask(&r, client, error)) == MUSTER_OK) *made = (uint64_t)muster_forks() << 32 | r.client;
+  return code;
+}
+
+int32_t muster_feature_open(muster_client client, const char *module, muster_feature *feature, muster_error *error) {
+  return open_feature(OP_FEATURE_OPEN, client, module, feature, error);
+}
+
+int32_t muster_wait_feature(muster_client client, const char *module, muster_wait *wait, muster_error *error) {
+  return open_feature(OP_WAIT_FEATURE, client, module, wait, error);
+}
+
+int32_t muster_feature_valid(muster_feature feature, muster_error *error) {
+  return simple(OP_FEATURE_VALID, feature, 0, NULL, error);
+}
+
+int32_t muster_feature_add(muster_feature feature, int64_t count, muster_error *error) {
+  return simple(OP_FEATURE_ADD, feature, count, NULL, error);
+}
+
+int32_t muster_feature_close(muster_feature feature, muster_error *error) {
+  return simple(OP_FEATURE_CLOSE, feature, 0, NULL, error);
+}
+
 int32_t muster_borrow(muster_client client, int64_t until, int64_t timeout_ms, muster_error *error) {
   struct muster_request r;
   int32_t code = begin(&r, OP_BORROW, error);

@@ -83,7 +83,8 @@ func waits(r *C.struct_muster_request) bool {
 	case C.OP_OPEN, C.OP_STATE, C.OP_VALID, C.OP_CHECK_IN, C.OP_SEND, C.OP_RELEASE, C.OP_CLOSE,
 		C.OP_START_CLIENT, C.OP_FINISH, C.OP_SEND_ALL, C.OP_CHECK, C.OP_EVENT, C.OP_ADD_CODE,
 		C.OP_ADDER_ADD, C.OP_ADDER_ADD_CODE, C.OP_ADDER_FLUSH, C.OP_ADDER_CLOSE,
-		C.OP_WAIT_NEXT, C.OP_WAIT_CLOSE, C.OP_BORROW, C.OP_MAKE_DEVICE_CODE, C.OP_REMAINING:
+		C.OP_WAIT_NEXT, C.OP_WAIT_CLOSE, C.OP_BORROW, C.OP_MAKE_DEVICE_CODE, C.OP_REMAINING,
+		C.OP_FEATURE_OPEN, C.OP_FEATURE_VALID, C.OP_FEATURE_ADD, C.OP_FEATURE_CLOSE:
 		return true
 	}
 	return false
@@ -158,6 +159,8 @@ func serve(r *C.struct_muster_request) *native.Fault {
 		return nil
 	case C.OP_ADDER_ADD, C.OP_ADDER_ADD_CODE, C.OP_ADDER_FLUSH, C.OP_ADDER_CLOSE:
 		return serveAdder(r)
+	case C.OP_FEATURE_VALID, C.OP_FEATURE_ADD, C.OP_FEATURE_CLOSE:
+		return serveFeature(r)
 	case C.OP_CLOSE:
 		return native.Close(uint64(r.client), native.Milliseconds(int64(r.number)))
 	}
@@ -212,6 +215,7 @@ func startOptions(o *C.muster_options) native.StartOptions {
 	return native.StartOptions{
 		Options: options(o), NoLabel: o.no_label != 0, Quiet: o.quiet != 0, Portal: C.GoString(o.portal),
 		Wait: native.Milliseconds(int64(o.start_timeout_ms)), Seat: native.Milliseconds(int64(o.wait_for_seat_ms)),
+		KeepSeat: o.keep_seat != 0,
 	}
 }
 

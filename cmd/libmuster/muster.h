@@ -137,10 +137,10 @@ enum muster_code {
   MUSTER_PROJECT_OF_OTHER = 122,    /* the project belongs to another organization */
   MUSTER_NO_PROJECT_GIVEN = 123,    /* the license key names neither */
   MUSTER_REQUIREMENT_MISSING = 124, /* the license needs another one */
-  MUSTER_UPDATES_ENDED = 125,       /* the application was released after the license's last day of updates */
+  MUSTER_UPDATES_ENDED = 125,       /* the application was released after the license's updates, or names no day */
   MUSTER_BORROW_NOT_LICENSED = 126, /* the license does not allow borrowing a seat */
   MUSTER_BORROW_TOO_LONG = 127,     /* the license does not allow borrowing for so long */
-  MUSTER_MORE_THAN_QUOTA = 130,     /* more instances than the quota has */
+  MUSTER_MORE_THAN_QUOTA = 130,     /* more instances or tokens than the quota has */
   MUSTER_TOO_MANY_MACHINES = 131,   /* the user is on more machines than the license allows */
   MUSTER_CLONE = 151,               /* the directory was copied to another device */
   MUSTER_SEAT_FREED = 160,          /* the operator freed this device's seat: check in again */
@@ -214,6 +214,9 @@ typedef struct muster_options {
   const char *user;        /* the person who works with the application: at most 64 bytes, on one line. The seat then
                               belongs to this name, on any machine, and the label is "user@label". Several users may
                               share the directory. Under a device license it has no effect */
+  uint32_t keep_seat;      /* for muster_start_client. 1: floating and server seats stay taken when the client or a
+                              feature is closed, until their grants end */
+  uint32_t reserved;
 } muster_options;
 
 /* muster_start_client licenses an application in one call. It opens a client, checks in unless a stored
@@ -229,8 +232,8 @@ MUSTER_API int32_t muster_start_client(const char *license_key, const char *vend
                                        const muster_options *options, muster_client *client, muster_error *error);
 
 /* muster_finish writes the sums of all adders. Then it ends the background work of all clients of
- * muster_start_client, and sends what waits, for at most 5 seconds. They stay open, so other threads can still
- * count; the next run sends that.
+ * muster_start_client, and sends what waits, for at most 5 seconds. It gives seats back as muster_close does. The
+ * clients stay open, so other threads can still count; the next run sends that.
  *
  * On Linux and macOS, exit() and the end of main call it. On Windows call it yourself, or muster_close, but not from
  * DllMain. */
@@ -243,8 +246,8 @@ MUSTER_API void muster_finish(void);
  * Call it after you have started a client, and after other libraries have set their handlers. Those stay in place. */
 MUSTER_API void muster_finish_at_signals(void);
 
-/* muster_send_all writes and sends as muster_finish does, but the background work goes on. It is for a program that
- * may be about to end. */
+/* muster_send_all writes and sends as muster_finish does, but the seats stay and the background work goes on. It is for
+ * a program that may be about to end. */
 MUSTER_API void muster_send_all(void);
 
 /* muster_open opens a client and stores it in *client; on an error that is 0. It reads the
@@ -298,8 +301,31 @@ MUSTER_API int32_t muster_release(muster_client client, int64_t timeout_ms, must
 /* muster_close sends what was added, for at most timeout_ms (0: it sends nothing), and closes
  * the client, also if it returns an error. What was not sent goes out in the next run. Calls of
  * other threads that wait for the server end with MUSTER_CLOSED. 5000 is the default of all SDKs:
- * a server that was away in the last 3 minutes then has only a moment for its first answer. */
+ * a server that was away in the last 3 minutes then has only a moment for its first answer.
+ *
+ * It also closes the client's features. After muster_start_client, the device's last program gives floating and server
+ * seats back, unless they are borrowed, timeout_ms is 0, or the options have keep_seat, client_uuid or user. */
 MUSTER_API int32_t muster_close(muster_client client, int64_t timeout_ms, muster_error *error);
+
+/* ---- Features: add-ons and token pools ------------------------------------------- */
+
+/* A feature holds the seat or the tokens of one module. It is a number, as a client is. Features of one module share
+ * one seat. A module that the client's own grant has needs no further seat, and a client holds up to 64 others. */
+typedef uint64_t muster_feature;
+
+/* muster_feature_open asks for a module with the options of muster_start_client, also their wait_for_seat_ms. A client
+ * of muster_open gives MUSTER_BAD_OPTION. The feature's background problems are those of the client. */
+MUSTER_API int32_t muster_feature_open(muster_client client, const char *module, muster_feature *feature,
+                                       muster_error *error);
+
+/* muster_feature_valid is muster_valid for the feature's module. */
+MUSTER_API int32_t muster_feature_valid(muster_feature feature, muster_error *error);
+
+/* muster_feature_add is muster_add for the feature's module. */
+MUSTER_API int32_t muster_feature_add(muster_feature feature, int64_t count, muster_error *error);
+
+/* muster_feature_close ends a feature. The last one of its module gives the seat back, as muster_close does. */
+MUSTER_API int32_t muster_feature_close(muster_feature feature, muster_error *error);
 
 /* ---- Waiting for a seat, and borrowing one -------------------------------------- */
 
@@ -318,12 +344,16 @@ MUSTER_API int32_t muster_wait_check_in(muster_client client, int64_t wait_ms, i
 MUSTER_API int32_t muster_wait_start(const char *license_key, const char *vendor_key, const char *product,
                                      const muster_options *options, muster_wait *wait, muster_error *error);
 
+/* muster_wait_feature begins muster_feature_open, for the same purposes. */
+MUSTER_API int32_t muster_wait_feature(muster_client client, const char *module, muster_wait *wait,
+                                       muster_error *error);
+
 typedef struct muster_progress {
   uint32_t struct_size; /* sizeof(muster_progress), set by you */
   uint32_t position;    /* the new position in the queue, from 1. 0: it has not changed */
   uint32_t granted;     /* 1: the device has its seat */
   uint32_t reserved;
-  muster_client client; /* then, after muster_wait_start: the new client */
+  muster_client client; /* then, after muster_wait_start: the new client. After muster_wait_feature: the feature */
 } muster_progress;
 
 /* muster_wait_next returns when the position changes, when the wait has ended, or after the time-out. An error is
@@ -331,7 +361,7 @@ typedef struct muster_progress {
 MUSTER_API int32_t muster_wait_next(muster_wait wait, int64_t timeout_ms, muster_progress *progress,
                                     muster_error *error);
 
-/* muster_wait_close frees a wait, and ends it if it still waits. Any thread may call it. A client that
+/* muster_wait_close frees a wait, and ends it if it still waits. Any thread may call it. A client or feature that
  * muster_wait_next has returned stays open. */
 MUSTER_API int32_t muster_wait_close(muster_wait wait, muster_error *error);
 

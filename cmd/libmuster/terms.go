@@ -19,6 +19,13 @@ func serveTerms(c *native.Client, r *C.struct_muster_request) *native.Fault {
 		id, bad := c.WaitForSeat(native.Milliseconds(int64(r.time)), timeout)
 		r.client = C.uint64_t(id)
 		return bad
+	case C.OP_FEATURE_OPEN:
+		id, bad := c.OpenFeature(C.GoString(r.module))
+		r.client = C.uint64_t(id)
+		return bad
+	case C.OP_WAIT_FEATURE:
+		r.client = C.uint64_t(c.WaitForFeature(C.GoString(r.module)))
+		return nil
 	case C.OP_BORROW:
 		return c.Borrow(int64(r.time), timeout)
 	case C.OP_VALUE:
@@ -32,6 +39,20 @@ func serveTerms(c *native.Client, r *C.struct_muster_request) *native.Fault {
 		return bad
 	}
 	return native.Panicked(fmt.Sprintf("operation %d", r.operation))
+}
+
+// serveFeature answers the requests about an open feature.
+func serveFeature(r *C.struct_muster_request) *native.Fault {
+	f, bad := native.FindFeature(uint64(r.client))
+	switch {
+	case bad != nil:
+		return bad
+	case r.operation == C.OP_FEATURE_VALID:
+		return f.Valid()
+	case r.operation == C.OP_FEATURE_ADD:
+		return f.Add(int64(r.number))
+	}
+	return native.CloseFeature(uint64(r.client))
 }
 
 // serveWait answers the requests about a wait for a seat that has begun.

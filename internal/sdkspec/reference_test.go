@@ -38,7 +38,7 @@ const (
 )
 
 var options = map[string][]declarations{
-	"C":   {{cHeader, `^typedef struct muster_options .*?^}`, `^  \w[\w ]* \*?(\w+);`, "struct_size"}},
+	"C":   {{cHeader, `^typedef struct muster_options .*?^}`, `^  \w[\w ]* \*?(\w+);`, "struct_size reserved"}},
 	"C++": {{cppHeader, `^struct (Options|SeatWait) .*?^}`, `^  \w\S* (\w+(?:, \w+)*)`, "time"}},
 	"C#":  {{csFiles + "Options.cs", "", csMember, ""}},
 	"Go": {
@@ -50,19 +50,21 @@ var options = map[string][]declarations{
 	"Python": {{pyFiles + "_client.py", `^def start\(.*?^\)`, `^    (\w+):`, ""}},
 	"TypeScript": {{
 		tsFiles + "*.ts", `^export interface (Use|(Start|App|Call|CheckIn)?Options)\s[^{]*\{\n.*?^}`,
-		`^  (\w+)\??:`, "use hosted mayMove ofOthers addressesOf home",
+		`^  (\w+)\??:`, "use hosted mayMove ofOthers addressesOf releasesAtEnd startChild home",
 	}},
 }
 
 var calls = map[string][]declarations{
-	"C": {{cHeader, "", `^MUSTER_API [^(]*muster_(\w+)\(`, "adder_add adder_add_code adder_flush adder_close"}},
+	"C": {{cHeader, "", `^MUSTER_API [^(]*muster_(\w+)\(`,
+		"adder_add adder_add_code adder_flush adder_close feature_valid feature_add feature_close"}},
 	"C++": {
 		{cppHeader, `^class Client \{.*?^ private:`, cppMethod, ""},
 		{cppHeader, `^}  // namespace detail.*`, `^inline \S+ (\w+)\(`, ""},
 	},
 	"C#": {{csFiles + "Client.cs", "", csMember, ""}},
 	"Go": {
-		{goFiles, "", `^func \(\w+ \*(?:Spool|App)\) ([A-Z]\w*)`, "FinishSoon FlushAdders WaitWithin WorksOffline"},
+		{goFiles, "", `^func \(\w+ \*(?:Spool|App)\) ([A-Z]\w*)`,
+			"Briefly End FlushAdders HoldsShortSeat WaitWithin WorksOffline"},
 		{goFiles, "", `^func (?:With|([A-Z]\w*))`, "OnMachine"},
 	},
 	"Java": {{javaFiles + "Client.java", "", javaMethod, "toString"}},
@@ -73,7 +75,8 @@ var calls = map[string][]declarations{
 		{pyFiles + "_aio.py", "", `^(?:    )?async def ([a-z]\w*)`, "flush"},
 	},
 	"TypeScript": {
-		{tsFiles + "client.ts", `^export class Client .*?^}`, tsMethod, "farewell takeUnstored refresh wake"},
+		{tsFiles + "client.ts", `^export class Client .*?^}`, tsMethod,
+			"farewell givesSeatBack takeUnstored refresh wake"},
 		{tsFiles + "node.ts", "", tsFunction, ""},
 		{tsFiles + "browser.ts", "", tsFunction, ""},
 		{tsFiles + "react-native.ts", "", tsFunction, ""},
@@ -90,6 +93,16 @@ var adderCalls = map[string][]declarations{
 	"TypeScript": {{tsFiles + "adder.ts", `^export class Adder .*?^}`, tsMethod, "constructor takeSums"}},
 }
 
+var featureCalls = map[string][]declarations{
+	"C":          {{cHeader, "", `^MUSTER_API [^(]*muster_(feature_\w+)\(`, "feature_open"}},
+	"C++":        {{cppHeader, `^class Feature \{.*?^ private:`, cppMethod, ""}},
+	"C#":         {{csFiles + "Feature.cs", "", csMember, ""}},
+	"Go":         {{goFiles, "", `^func \(\w+ \*Feature\) ([A-Z]\w*)`, ""}},
+	"Java":       {{javaFiles + "Feature.java", "", javaMethod, ""}},
+	"Python":     {{pyFiles + "_feature.py", "", pyMethod, ""}},
+	"TypeScript": {{tsFiles + "feature.ts", `^export class Feature .*?^}`, tsMethod, "constructor"}},
+}
+
 var grantFields = map[string][]declarations{
 	"C":          {{cHeader, `^typedef struct muster_grant .*?^}`, `^  \w+ (\w+)`, "struct_size reserved"}},
 	"C++":        {{cppHeader, `^struct Grant .*?^}`, `(?:^  [\w:]+(?:<[^>]*>)?|\},) (\w+(?:, \w+)*)`, ""}},
@@ -103,7 +116,7 @@ var grantFields = map[string][]declarations{
 func TestReferenceHasTheNamesOfEachSDK(t *testing.T) {
 	for heading, languages := range map[string]map[string][]declarations{
 		"Names of the options": options, "Calls": calls, "Calls of an adder": adderCalls,
-		"Fields of a grant": grantFields,
+		"Calls of a feature": featureCalls, "Fields of a grant": grantFields,
 	} {
 		for language, places := range languages {
 			t.Run(heading+"/"+language, func(t *testing.T) {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"math/rand/v2"
 	"sync"
@@ -313,24 +314,26 @@ func (c *Client) Start() {
 	b.cancel, b.ended = cancel, ended
 	go func() {
 		defer close(ended)
-		failed := func(err error) {
-			b.add(c.serverFault(err).forLog())
-			if c.report != nil {
-				c.report(err)
-			}
-		}
 		for {
-			err := guarded(func() error { c.spool.Run(ctx, failed); return nil })
+			err := guarded(func() error { c.spool.Run(ctx, c.noteProblem); return nil })
 			if err == nil || ctx.Err() != nil {
 				return
 			}
-			failed(err)
+			c.noteProblem(err)
 			select {
 			case <-ctx.Done():
 			case <-time.After(protocol.SlotSeconds * time.Second):
 			}
 		}
 	}()
+}
+
+// noteProblem keeps a problem for [Client.Problem], and logs it.
+func (c *Client) noteProblem(err error) {
+	c.background.add(c.serverFault(err).forLog())
+	if c.report != nil {
+		c.report(err)
+	}
 }
 
 func (b *background) add(f *Fault) {
@@ -379,14 +382,18 @@ func (b *background) stop() bool {
 	return cancel != nil
 }
 
-// clients are all open ones, their adders and waits, by their number. Numbers are not given again.
+// clients are all open ones, their adders, features and waits, by their number. Numbers are not given again.
 var clients = struct {
 	sync.RWMutex
-	byID   map[uint64]*Client
-	adders map[uint64]*Adder
-	waits  map[uint64]*Wait
-	last   uint64
-}{byID: map[uint64]*Client{}, adders: map[uint64]*Adder{}, waits: map[uint64]*Wait{}}
+	byID     map[uint64]*Client
+	adders   map[uint64]*Adder
+	waits    map[uint64]*Wait
+	features map[uint64]*Feature
+	last     uint64
+}{
+	byID: map[uint64]*Client{}, adders: map[uint64]*Adder{}, waits: map[uint64]*Wait{},
+	features: map[uint64]*Feature{},
+}
 
 // Open opens a client on a directory and returns its number. It does not connect.
 func Open(o Options) (uint64, *Fault) {
@@ -439,15 +446,15 @@ func Find(id uint64) (*Client, *Fault) {
 	return nil, fault(Closed, "this client was closed, or never opened")
 }
 
-// sendLast ends the background work and sends, without trying again where no server answers.
-func (c *Client) sendLast(timeout time.Duration) *Fault {
+// sendLast ends the background work and calls last, which is the spool's Finish or End.
+func (c *Client) sendLast(timeout time.Duration, last func(context.Context) error) *Fault {
 	_ = c.spool.FlushAdders() // before any wait for a server; Finish tells what fails
 	bad := c.call(timeout, func(ctx context.Context) error {
 		c.background.stop()             // it may be waiting for a server
 		if timeout == timing.LastSend { // the default, see muster.h
-			return c.spool.FinishSoon(ctx)
+			return c.spool.Briefly(ctx, last)
 		}
-		return c.spool.Finish(ctx)
+		return last(ctx)
 	})
 	if bad != nil && c.spool.Unsent() == 0 && (bad.away() || bad.Code == Code(protocol.SeatFreed)) {
 		return nil // nothing waits for the next run
@@ -458,8 +465,8 @@ func (c *Client) sendLast(timeout time.Duration) *Fault {
 	return bad
 }
 
-// Close sends what is counted, for at most sending, and closes the client; 0 does not
-// send. The client is closed in any case: an error only says that usage waits on disk
+// Close sends what is counted, for at most sending, and closes the client and its features; 0 does not
+// send, and gives no seat back. The client is closed in any case: an error only says that usage waits on disk
 // for the next run. Calls of other threads that talk to a server end at once.
 func Close(id uint64, sending time.Duration) *Fault {
 	c, bad := Find(id)
@@ -467,11 +474,12 @@ func Close(id uint64, sending time.Duration) *Fault {
 		return bad
 	}
 	if sending != 0 {
-		bad = c.sendLast(sending).forLog()
+		bad = c.sendLast(sending, c.spool.End).forLog()
 	}
 	clients.Lock()
 	_, open := clients.byID[id]
 	delete(clients.byID, id)
+	maps.DeleteFunc(clients.features, func(_ uint64, f *Feature) bool { return f.client == c })
 	clients.Unlock()
 	if !open { // another thread was faster
 		return fault(Closed, "this client was closed by another thread")

@@ -62,7 +62,7 @@ var remedies = map[Code]string{
 	Forked:           "open a client in the child process",
 	NoGrant:          sentences.NoGrantRemedy,
 	GrantOver:        sentences.GrantEndedRemedy,
-	NoSuchModule:     "name a module of the grant, and ask for it when the client is opened",
+	NoSuchModule:     sentences.NoModuleRemedy,
 	CreditUsed:       sentences.CreditUsedRemedy,
 	Unreachable:      "check the network and the addresses of the license key",
 	ServerBusy:       "try again later",
@@ -139,6 +139,9 @@ func faultOf(err error, otherwise Code) *Fault {
 			return &Fault{Code: BadDirectory, What: what, Remedy: remedy}
 		}
 	}
+	if errors.Is(err, spool.ErrFeature) {
+		return splitRemedy(BadOption, err)
+	}
 	if errors.Is(err, spool.ErrHeld) {
 		return &Fault{Code: code, What: withoutRemedy(plain(err)), Remedy: heldRemedy}
 	}
@@ -146,6 +149,13 @@ func faultOf(err error, otherwise Code) *Fault {
 		return &Fault{Code: code, What: plain(err), Remedy: "leave this call out under a device license"}
 	}
 	return fault(code, withoutRemedy(plain(err)))
+}
+
+// splitRemedy is the fault of an error whose text ends with its remedy.
+func splitRemedy(code Code, err error) *Fault {
+	text := plain(err)
+	cut := strings.LastIndex(text, ": ")
+	return &Fault{Code: code, What: text[:cut], Remedy: text[cut+2:]}
 }
 
 // buyerFault is a failure under an activation code.
@@ -169,6 +179,7 @@ func (f *Fault) forLog() *Fault {
 
 // ownRemedies end errors of the Go SDK whose codes have the same remedy in other words.
 var ownRemedies = strings.NewReplacer(
+	": "+sentences.NoModuleRemedy, "",
 	": check in first", "", ": connect, and send it", "", ": connect, and send them", "",
 	"; copy it again as a whole", "", "; try again later", "", "; check in later", "",
 	": have the operator set it right", "", ": connect to them, or give this process a directory of its own", "",

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -18,11 +17,12 @@ import (
 // StartOptions are those of [Start]. Directory and Label may be empty: see [spool.StartOptions].
 type StartOptions struct {
 	Options
-	NoLabel bool          // not even the host name
-	Quiet   bool          // problems are not logged; [Client.Problem] has them in any case
-	Wait    time.Duration // see [spool.StartOptions]
-	Seat    time.Duration // how long it waits for a seat
-	Portal  string        // see [spool.WithPortal]
+	NoLabel  bool          // not even the host name
+	Quiet    bool          // problems are not logged; [Client.Problem] has them in any case
+	Wait     time.Duration // see [spool.StartOptions]
+	Seat     time.Duration // how long it waits for a seat
+	Portal   string        // see [spool.WithPortal]
+	KeepSeat bool          // see [spool.WithKeepSeat]
 }
 
 // Start opens a client, checks in unless a stored grant is valid, and begins the background work
@@ -46,7 +46,7 @@ func start(ctx context.Context, o StartOptions, moved func(position int)) (uint6
 		if o.Quiet {
 			so.Problem = func(error) {}
 		}
-		so.Portal = o.Portal
+		so.Portal, so.KeepSeat = o.Portal, o.KeepSeat
 		so.Wait, so.Seat, so.Context = o.Wait, client.Wait{For: o.Seat, Position: moved}, ctx
 		so.Options, so.Manual, report = options, true, so.Problem // a Client's background work survives a panic
 	})
@@ -61,24 +61,22 @@ func start(ctx context.Context, o StartOptions, moved func(position int)) (uint6
 
 func startFault(err error) *Fault {
 	if errors.Is(err, spool.ErrNoHome) {
-		text := plain(err) // it ends with its remedy
-		cut := strings.LastIndex(text, ": ")
-		return &Fault{Code: BadDirectory, What: text[:cut], Remedy: text[cut+2:]}
+		return splitRemedy(BadDirectory, err)
 	}
 	return directoryFault(Explain(err))
 }
 
-// Finish writes the sums of all adders, ends the background work of all clients of [Start], and sends what
-// waits. They stay open until the process ends: other threads and exit handlers may still count, and the next
-// run sends that. A second call sends only for clients that have counted since.
-func Finish() { finishAll((*Client).finish) }
+// Finish writes the sums of all adders, ends the background work of all clients of [Start], sends what
+// waits, and gives seats back as [spool.App.Close] does. They stay open until the process ends: other threads and exit
+// handlers may still count, and the next run sends that. A second call sends only for clients that have counted since.
+func Finish() { finishAll(func(c *Client) { c.finish(c.spool.End) }) }
 
-// SendAll is [Finish] for a program that may go on, because it may handle the signal that has come: the background
-// work begins again.
+// SendAll is [Finish] for a program that may go on, because it may handle the signal that has come: the seats stay, and
+// the background work begins again.
 func SendAll() {
 	finishAll(func(c *Client) {
 		ran := c.background.runs()
-		c.finish()
+		c.finish(c.spool.Finish)
 		c.finished.Store(false)
 		if ran {
 			c.Start()
@@ -102,8 +100,8 @@ func finishAll(finish func(*Client)) {
 	sending.Wait()
 }
 
-func (c *Client) finish() {
-	switch bad := c.sendLast(timing.LastSend); {
+func (c *Client) finish(last func(context.Context) error) {
+	switch bad := c.sendLast(timing.LastSend, last); {
 	case bad == nil || bad.Code == Closed:
 	case c.spool.Unsent() > 0:
 		c.report(fmt.Errorf("%w: %s", spool.ErrUnsent, bad.What))

@@ -6,9 +6,10 @@ import (
 	"time"
 
 	"muster/client"
+	"muster/internal/sdkspec/timing"
 )
 
-// Wait is a check-in or a start that waits for a seat in the background [WAIT-1]. The host asks for its progress, so
+// Wait is a check-in, a start or a feature that waits for a seat in the background [WAIT-1]. The host asks for its progress, so
 // the library never calls code of the host.
 type Wait struct {
 	cancel    context.CancelFunc
@@ -17,7 +18,8 @@ type Wait struct {
 
 	// These are set when it has ended.
 	fault   *Fault
-	started uint64 // the client of a start
+	started uint64                      // the client of a start, or the feature
+	discard func(started uint64) *Fault // closes that
 
 	// The lock of clients guards these.
 	taken  bool // Next has returned the result
@@ -28,7 +30,7 @@ type Wait struct {
 type Progress struct {
 	Position uint32 // in the queue, from 1; 0: it has not changed
 	Granted  bool
-	Client   uint64 // of a start that was granted
+	Client   uint64 // of a start that was granted, or the feature
 }
 
 // positionsMax is how many positions wait to be read. The oldest go first.
@@ -83,6 +85,7 @@ func (c *Client) WaitForSeat(wait, timeout time.Duration) (uint64, *Fault) {
 func StartWaiting(o StartOptions) uint64 {
 	return begin(context.Background(), func(ctx context.Context, w *Wait) (bad *Fault) {
 		w.started, bad = start(ctx, o, w.moved)
+		w.discard = func(id uint64) *Fault { return Close(id, timing.LastSend) }
 		return bad
 	})
 }
@@ -127,7 +130,7 @@ func (w *Wait) Next(timeout time.Duration) (Progress, *Fault) {
 	return Progress{Granted: w.fault == nil, Client: w.started}, w.fault
 }
 
-// CloseWait ends a wait and frees its number. It closes the client of a start that [Wait.Next] has not returned.
+// CloseWait ends a wait and frees its number. It closes a client or feature that [Wait.Next] has not returned.
 func CloseWait(id uint64) *Fault {
 	clients.Lock()
 	w, open := clients.waits[id]
@@ -141,7 +144,7 @@ func CloseWait(id uint64) *Fault {
 	w.cancel()
 	<-w.ended
 	if w.started != 0 && !w.taken {
-		return Close(w.started, 0)
+		return w.discard(w.started)
 	}
 	return nil
 }

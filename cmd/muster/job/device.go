@@ -42,12 +42,6 @@ const (
 // seatPerJob says whether each job takes a seat of its own, and gives it back [SEAT-5].
 func seatPerJob(way license.ChargeWay) bool { return way.Leased() }
 
-// holdsJobSeat says whether a device has a seat that a job has to give back.
-func holdsJobSeat(s *spool.Spool) bool {
-	g := s.Grant()
-	return g != nil && seatPerJob(g.ChargeWay) && !s.Borrowed()
-}
-
 // machine is the machine's device. It asks for one charge way, or with 0 for any.
 func (r *request) machine(way license.ChargeWay) device {
 	d := device{kind: machineDevice, dir: r.machineDir, use: r.use, user: r.user, person: r.user != ""}
@@ -83,6 +77,7 @@ func (r *request) surroundingJob() (d device, pid int, found bool) {
 func overlay(u, flags client.Use) client.Use {
 	u.Version, u.Edition = cmp.Or(flags.Version, u.Version), cmp.Or(flags.Edition, u.Edition)
 	u.Deployment, u.Validation = cmp.Or(flags.Deployment, u.Deployment), cmp.Or(flags.Validation, u.Validation)
+	u.Released = cmp.Or(flags.Released, u.Released)
 	if flags.Modules != nil {
 		u.Modules = flags.Modules
 	}
@@ -149,7 +144,7 @@ func (r *request) releaseUntrusted(d device) {
 	defer cancel()
 	r.inspect(d, func(s *spool.Spool) {
 		_, err := s.CheckIn(ctx)
-		if err == nil && holdsJobSeat(s) {
+		if err == nil && s.HoldsShortSeat() {
 			r.warn(s.Release(ctx))
 		}
 	})

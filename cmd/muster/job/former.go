@@ -71,7 +71,7 @@ func (r *request) orFormer(machine device, try func(device) error) error {
 func (r *request) tryFormer(d device, online bool, try func(device) error) (served bool) {
 	usable := online
 	if !online {
-		r.inspect(d, func(s *spool.Spool) { usable = s.Valid() && !holdsJobSeat(s) })
+		r.inspect(d, func(s *spool.Spool) { usable = s.Valid() && !s.HoldsShortSeat() })
 	}
 	if !usable || isLocked(d.dir+lockSuffix) {
 		return false

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 	"sync"
 	"time"
 
@@ -126,7 +127,11 @@ func (s *seat) checkIn(ctx context.Context, wait client.Wait) error {
 }
 
 func (s *seat) sayPosition(position int) {
-	s.say("waiting for a seat, at position %d of the queue", position)
+	what := "a seat"
+	if len(s.device.use.Modules) > 0 {
+		what += " with " + strings.Join(s.device.use.Modules, ", ")
+	}
+	s.say("waiting for %s, at position %d of the queue", what, position)
 }
 
 // accept checks that a grant fits the device, and prints what the user has to know about it.
@@ -252,7 +257,7 @@ func (s *seat) close() (settled bool) {
 
 // finish gives the release of a seat its full time, since others may wait for it, unless the server is known to be away.
 func (s *seat) finish(ctx context.Context) error {
-	if holdsJobSeat(s.spool) && !s.patience.Away() {
+	if s.spool.HoldsShortSeat() && !s.patience.Away() {
 		return giveBack(ctx, s.spool)
 	}
 	return s.patience.Wait(ctx, timing.LastSend, func(ctx context.Context) error { return giveBack(ctx, s.spool) })
@@ -269,7 +274,7 @@ func (s *seat) unlock(settled bool) {
 func giveBack(ctx context.Context, s *spool.Spool) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, timing.CallTimeout)
 	defer cancel()
-	if s.Grant() != nil && !holdsJobSeat(s) {
+	if s.Grant() != nil && !s.HoldsShortSeat() {
 		err = s.Finish(ctx)
 	} else if err = s.Release(ctx); err == nil {
 		err = s.Send(ctx) // what a killed "muster use" has left

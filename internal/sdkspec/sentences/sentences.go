@@ -13,7 +13,7 @@ const (
 	QuotaUsedUp = "the license's quota is used up"
 	// SeatsTaken replaces the general text of LIMIT_EXCEEDED where the item is known to count seats.
 	SeatsTaken       = "all seats are taken"
-	SeatsTakenRemedy = "wait for a seat, have the operator free seats, or get a larger quota from the vendor"
+	SeatsTakenRemedy = "wait for a seat or tokens, have the operator free seats, or get a larger quota from the vendor"
 	// Queued has the position, from 1.
 	Queued = "this device waits for a seat, at position %s of the queue"
 	// QueuedRemedy is for a client that is not valid while it is in the queue.
@@ -26,6 +26,8 @@ const (
 	// NotPassed replaces the text of a mismatch if the application left the option out. It has the option's name.
 	NotPassed       = "the application passed no %s, but the license needs one"
 	NotPassedRemedy = "pass the %s in the application's options"
+	// ReleasedOption is that name for the day of the release.
+	ReleasedOption = "\"released\" day"
 	// AllowProcess is the remedy of VALIDATION_MISMATCH for an application that names no value. It has the name.
 	AllowProcess = "have the operator add the process name \"%s\" to the project"
 	// NameNotTested follows a check that has passed without a validation value.
@@ -71,6 +73,21 @@ const (
 	OtherDirectory = "it is for this machine, but the application's directory is new or another one"
 	// DeviceLicenseUsedUp is the reason while it has no uses left.
 	DeviceLicenseUsedUp = "the device license has no uses left"
+)
+
+// Errors about modules and features [MOD-2].
+const (
+	// NoModuleRemedy follows a count for a module that the grant lacks.
+	NoModuleRemedy = "count through a feature of this module, or ask for the module at the start"
+	// TooManyFeatures has the limit.
+	TooManyFeatures       = "a client holds at most %s features"
+	TooManyFeaturesRemedy = "close a feature first"
+	// FeatureNeedsStart is the error of a client that the application has opened step by step.
+	FeatureNeedsStart       = "only a client that was started in one call has features"
+	FeatureNeedsStartRemedy = "call start instead of open"
+	// FeatureUnnamed is the error for an empty name.
+	FeatureUnnamed       = "the feature's module is missing"
+	FeatureUnnamedRemedy = "name it as the license does"
 )
 
 // Problems of the background work.

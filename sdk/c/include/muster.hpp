@@ -144,6 +144,7 @@ struct Options {
   SeatWait waitForSeat = {};    ///< for start. The background work then also queues for a seat that it loses
   std::string portal = {};      ///< with the address of the customers' portal, start and check take a code
   std::string user = {};        ///< the person who has the seat, on any machine
+  bool keepSeat = false;        ///< for start: floating and server seats stay taken after the destructor
 
 #ifdef MUSTER_FILESYSTEM
   /// Sets the directory in UTF-8, also on Windows.
@@ -227,7 +228,7 @@ Result<DeviceCode> deviceCode(Call&& read) {
   return DeviceCode{code->text, code->content, code->svg, code->terminal};
 }
 
-/// Follows a wait to its end, and returns the client of a start.
+/// Follows a wait to its end, and returns the client of a start, or the feature.
 inline Result<muster_client> follow(muster_wait wait, const SeatWait& seat) {
   struct Closer {
     muster_wait wait;
@@ -385,8 +386,41 @@ class Adder {
   muster_adder adder_;
 };
 
+/// Holds the seat or the tokens of one module, until the end of its scope. See muster_feature in muster.h. It can be
+/// moved, not copied.
+class Feature {
+ public:
+  Feature(Feature&& other) noexcept : feature_(std::exchange(other.feature_, 0)) {}
+  Feature& operator=(Feature&& other) noexcept {
+    std::swap(feature_, other.feature_);
+    return *this;
+  }
+  ~Feature() {
+    if (feature_) muster_feature_close(feature_, nullptr);
+  }
+
+  /// Whether the application may use the module now. It does not contact the server.
+  bool valid() const noexcept { return muster_feature_valid(feature_, nullptr) == MUSTER_OK; }
+  /// Why it is not valid, as Client::reason.
+  std::optional<Error> reason() const {
+    muster_error e = detail::fresh();
+    return muster_feature_valid(feature_, &e) == MUSTER_OK ? std::nullopt : std::optional(Error(e));
+  }
+  /// Counts usage of the module.
+  void add(std::int64_t count = 1) { tryAdd(count).value(); }
+
+  Result<void> tryAdd(std::int64_t count = 1) {
+    return detail::call([&](muster_error* e) { return muster_feature_add(feature_, count, e); });
+  }
+
+ private:
+  friend class Client;
+  explicit Feature(muster_feature feature) : feature_(feature) {}
+  muster_feature feature_;
+};
+
 /// One application on one device. It can be moved, not copied. The destructor sends what
-/// was added and closes.
+/// was added and closes, see muster_close.
 class Client {
  public:
   /// Opens the directory. It does not connect.
@@ -431,6 +465,8 @@ class Client {
   bool addCode(const std::string& module, std::string_view code) { return tryAddCode(module, code).value(); }
   /// Makes an adder that writes its sums each interval.
   Adder adder(Milliseconds interval = Milliseconds(1000)) { return tryAdder(interval).value(); }
+  /// Takes the seat of a module, with the options of start. Keep the feature while the module is in use.
+  [[nodiscard]] Feature feature(const std::string& module) { return tryFeature(module).value(); }
   /// Sends all usage, and returns when the server has it.
   void send(Milliseconds timeout = {}) { trySend(timeout).value(); }
   /// Renews the grant and sends usage in the background from now on.
@@ -497,6 +533,14 @@ class Client {
     if (muster_adder_open(client_, interval.count(), &made, &e)) return Error(e);
     return Adder(made);
   }
+  Result<Feature> tryFeature(const std::string& module) {
+    muster_wait wait = 0;
+    muster_error e = detail::fresh();
+    if (muster_wait_feature(client_, module.c_str(), &wait, &e)) return Error(e);
+    auto held = detail::follow(wait, seat_);
+    if (!held) return held.error();
+    return Feature(*held);
+  }
   Result<void> trySend(Milliseconds timeout = {}) {
     return detail::call([&](muster_error* e) { return muster_send(client_, timeout.count(), e); });
   }
@@ -562,6 +606,7 @@ class Client {
     std::swap(client_, other.client_);
     std::swap(farewell_, other.farewell_);
     std::swap(reports_, other.reports_);
+    std::swap(seat_, other.seat_);
     std::swap(listeners_, other.listeners_);
   }
 
@@ -598,6 +643,7 @@ class Client {
     options.start_timeout_ms = o.startTimeout.count();
     options.portal = o.portal.c_str();
     options.user = o.user.c_str();
+    options.keep_seat = o.keepSeat;
     options.released = o.released.c_str();
     options.wait_for_seat_ms = o.waitForSeat.time.count();
     return detail::call([&](muster_error* e) { return f(&options, e); });
@@ -613,6 +659,7 @@ class Client {
   muster_client client_ = 0;
   Milliseconds farewell_{};
   bool reports_ = false;
+  SeatWait seat_;  ///< of start, for the features
   std::shared_ptr<void> listeners_;  ///< destroyed after the client is closed, which ends their thread
 };
 
@@ -626,6 +673,7 @@ inline Result<Client> tryStart(Text licenseKey, std::string vendorKey, std::stri
   if (!started) return started.error();
   Client client(*started, options.farewell);
   client.reports_ = !options.quiet;
+  client.seat_ = std::move(options.waitForSeat);
   return Result<Client>(std::move(client));
 }
 

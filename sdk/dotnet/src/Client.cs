@@ -24,6 +24,7 @@ namespace Muster
     {
         private readonly ClientHandle handle;
         private readonly Listeners listeners = new Listeners();
+        private Action<int> onFeaturePosition;
 
         private delegate int Opener(ref Native.OptionsStruct options, out IntPtr client, byte[] error);
 
@@ -53,7 +54,7 @@ namespace Muster
             ProgramEnd.Watch();
             var started = SeatWait.Follow(Open(options ?? new Options(), start), options?.OnPosition, cancellation);
             Native.muster_finish_at_signals();
-            return new Client(new ClientHandle(started, owns: false));
+            return new Client(new ClientHandle(started, owns: false)) { onFeaturePosition = options?.OnPosition };
         }
 
         /// <summary>The same as Start, on another thread.</summary>
@@ -112,7 +113,7 @@ namespace Muster
                     Instances = o.Instances, Copied = (int)o.Copied, Label = texts.Add(o.Label),
                     NoLabel = o.Label == "" ? 1 : 0, Quiet = o.Quiet ? 1 : 0,
                     StartTimeout = Milliseconds(o.StartTimeout), WaitForSeat = Milliseconds(o.WaitForSeat),
-                    Portal = texts.Add(o.Portal), User = texts.Add(o.User),
+                    Portal = texts.Add(o.Portal), User = texts.Add(o.User), KeepSeat = o.KeepSeat ? 1 : 0,
                     Released = texts.Add(o.Released?.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture))
                 };
                 try
@@ -146,6 +147,18 @@ namespace Muster
             Call(error => Native.muster_wait_check_in(handle, waits, reaches, out wait, error));
             SeatWait.Follow(wait, onPosition, cancellation);
             return Grant;
+        }
+
+        /// <summary>
+        /// Takes the seat or the tokens of a module, until the feature or this client is disposed. It asks with the
+        /// options of Start, also WaitForSeat. Features of one module share one seat. A module that this client's own
+        /// grant has needs no further seat, and a client holds up to 64 others.
+        /// </summary>
+        public Feature Feature(string module, CancellationToken cancellation = default(CancellationToken))
+        {
+            var wait = IntPtr.Zero;
+            Call(error => Native.muster_wait_feature(handle, Native.Bytes(module), out wait, error));
+            return new Feature(SeatWait.Follow(wait, onFeaturePosition, cancellation));
         }
 
         /// <summary>
@@ -285,7 +298,10 @@ namespace Muster
             }
         }
 
-        /// <summary>Sends for at most 5 seconds, and closes. What could not be sent goes out in the next run.</summary>
+        /// <summary>
+        /// Sends for at most 5 seconds, and closes. What could not be sent goes out in the next run. After Start, the
+        /// device's last program gives floating and server seats back, unless they are borrowed: see Options.KeepSeat.
+        /// </summary>
         public void Dispose()
         {
             if (handle.IsClosed) return;
@@ -310,6 +326,10 @@ namespace Muster
         public Task<Grant> WaitForSeatAsync(TimeSpan time, Action<int> onPosition = null, TimeSpan? timeout = null,
             CancellationToken cancellation = default(CancellationToken)) =>
             SeatWait.OnOwnThread(() => WaitForSeat(time, onPosition, timeout, cancellation), cancellation);
+
+        public Task<Feature> FeatureAsync(
+            string module, CancellationToken cancellation = default(CancellationToken)) =>
+            SeatWait.OnOwnThread(() => Feature(module, cancellation), cancellation);
 
         public Task<Grant> BorrowAsync(DateTimeOffset until, TimeSpan? timeout = null,
             CancellationToken cancellation = default(CancellationToken)) =>

@@ -44,6 +44,11 @@ namespace Muster
         [DllImport(Library)] internal static extern int muster_wait_start(
             byte[] licenseKey, byte[] vendorKey, byte[] product, ref OptionsStruct options,
             out IntPtr wait, byte[] error);
+        [DllImport(Library)] internal static extern int muster_wait_feature(
+            ClientHandle client, byte[] module, out IntPtr wait, byte[] error);
+        [DllImport(Library)] internal static extern int muster_feature_valid(IntPtr feature, byte[] error);
+        [DllImport(Library)] internal static extern int muster_feature_add(IntPtr feature, long count, byte[] error);
+        [DllImport(Library)] internal static extern int muster_feature_close(IntPtr feature, byte[] error);
         [DllImport(Library)] internal static extern int muster_wait_next(
             IntPtr wait, long timeout, ref ProgressStruct progress, byte[] error);
         [DllImport(Library)] internal static extern int muster_wait_close(IntPtr wait, byte[] error);
@@ -72,6 +77,7 @@ namespace Muster
             internal IntPtr Released;
             internal long WaitForSeat;
             internal IntPtr Portal, User;
+            internal int KeepSeat, Reserved;
         }
 
         [StructLayout(LayoutKind.Sequential)]

@@ -89,5 +89,11 @@ namespace Muster
         /// on any machine. Under a device license it has no effect.
         /// </summary>
         public string User { get; set; }
+
+        /// <summary>
+        /// Whether floating and server seats stay taken when a client of Client.Start or a feature ends, until their
+        /// grants end. With ClientUuid or User, they always do.
+        /// </summary>
+        public bool KeepSeat { get; set; }
     }
 }

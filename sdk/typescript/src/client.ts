@@ -11,6 +11,7 @@ import { Device } from "./device.js";
 import { isDeviceLicense, parseDeviceLicense } from "./devicelicense.js";
 import { closed, isDiskFull, MusterError } from "./errors.js";
 import { callSafely, type EventKind, Events, type Listener, type Situation } from "./events.js";
+import { type Feature, Features, type StartChild } from "./feature.js";
 import { type Grant, parseVendorKeys } from "./grant.js";
 import type { Holder } from "./holder.js";
 import type { Hosted } from "./hosted.js";
@@ -22,7 +23,10 @@ import type { Platform } from "./platform.js";
 import { BRIEF_MS, SeatQueue } from "./queue.js";
 import { explain, isAway, isNoRoom, LIMIT_EXCEEDED, reasonOf } from "./reason.js";
 import { longPause, retryAtEnd, retryLimit, retryPause, retryStopped, Schedule } from "./schedule.js";
-import { BUYER_SEAT_KEPT_REMEDY, SEAT_KEPT, SEAT_KEPT_REMEDY, UNSENT } from "./sentences.js";
+import {
+  BUYER_SEAT_KEPT_REMEDY, FEATURE_NEEDS_START, FEATURE_NEEDS_START_REMEDY, FEATURE_UNNAMED, FEATURE_UNNAMED_REMEDY,
+  SEAT_KEPT, SEAT_KEPT_REMEDY, UNSENT,
+} from "./sentences.js";
 import { Sightings } from "./sightings.js";
 import { needsServer, Standalone } from "./standalone.js";
 import { freeze, type State, unsent } from "./state.js";
@@ -62,12 +66,17 @@ export interface Options {
   ofOthers?: boolean;
   /** For the SDK itself: a newer license key of the same server, whose addresses count. */
   addressesOf?: string;
+  /** For the SDK itself: `start` has made this client, and the application does not keep its seat. */
+  releasesAtEnd?: boolean;
+  /** For the SDK itself: how a client of `start` gets the children of its features. */
+  startChild?: StartChild;
 }
 
 /** The options of a client that only sends what another user or device has left, or a program that is ending. */
 export const forOthers = ({ hosted, ...options }: Options): Options => ({
   ...options, licenseKey: hosted?.purchase.licenseKey ?? options.licenseKey,
   mayMove: options.mayMove || hosted !== undefined, ofOthers: true, onChange: undefined, onProblem: undefined,
+  releasesAtEnd: false, startChild: undefined,
 });
 
 const PAUSE_MS = 300; // without a further use, before usage gets its number
@@ -133,6 +142,8 @@ export class Client {
   readonly #adders = new Set<Adder>();
   readonly #subscribers = new Set<() => void>();
   readonly #onProblem: Options["onProblem"];
+  readonly #features: Features | undefined;
+  readonly #releasesAtEnd: boolean;
   #problem: MusterError | undefined;
   #wanted = false; // there was a check-in: renew the grant
   #need = ""; // for a check-in, at the last look
@@ -169,7 +180,9 @@ export class Client {
     this.#counter = new Counter(this.#device, () => this.#onChange(), () => this.reason);
     this.#events = new Events(() => this.#situation(), () => this.#onChange());
     if (options.onChange) this.subscribe(() => options.onChange?.(this));
-    const { onProblem } = options;
+    const { onProblem, startChild } = options;
+    this.#features = startChild && new Features(startChild, this, this.#leaving.signal);
+    this.#releasesAtEnd = options.releasesAtEnd === true;
     this.#onProblem = onProblem && ((problem) => callSafely(() => onProblem(problem)));
   }
 
@@ -261,6 +274,18 @@ export class Client {
     const { grant, reason } = this;
     if (reason || !grant) throw reason;
     return grant;
+  }
+
+  /**
+   * Takes the seat or the tokens of a module, until the feature or this client is closed:
+   * `await using cfd = await client.feature("CFD")`. It asks with the options of `start`, also `waitForSeat`. Features
+   * of one module share one seat. A module that this client's own grant has needs no further seat, and a client holds
+   * up to 64 others.
+   */
+  async feature(module: string, { signal }: CallOptions = {}): Promise<Feature> {
+    if (!this.#features) throw new RangeError(`${FEATURE_NEEDS_START}: ${FEATURE_NEEDS_START_REMEDY}`);
+    if (!module) throw new RangeError(`${FEATURE_UNNAMED}: ${FEATURE_UNNAMED_REMEDY}`);
+    return this.#features.open(module, signal);
   }
 
   /**
@@ -433,6 +458,11 @@ export class Client {
     return all.map((uses) => this.#served?.atPresentHost(uses) ?? uses);
   }
 
+  /** For the SDK itself: whether the end of this client gives its seat back [APP-11]. */
+  get givesSeatBack(): boolean {
+    return this.#releasesAtEnd && this.#served?.mayReleaseAtEnd === true;
+  }
+
   /** Goes by what another tab has changed. */
   async refresh(): Promise<void> {
     await this.#device.adopt(await this.#platform.store.load());
@@ -448,6 +478,7 @@ export class Client {
   /**
    * Stops. Sends what is counted before, for so many milliseconds at most; 0 sends nothing. What is left goes out at the
    * next start. By default, a server that was away less than three minutes ago has only a moment for its first answer.
+   * It also closes the features. After `start`, it gives seats back unless the time is 0, see the option `keepSeat`.
    */
   async close(wait?: number): Promise<void> {
     if (this.#closed) return;
@@ -457,9 +488,12 @@ export class Client {
     clearTimeout(this.#pause);
     this.#events.close();
     this.#queue.leave();
+    const featuresClosed = this.#features?.close(wait);
     await this.#flush((adder) => adder.close());
     await this.#counter.idle();
-    if (this.#served && this.unsent > 0 && (wait ?? LAST_SEND_MS) > 0) await this.#last(this.#served, wait);
+    const hasWork = this.unsent > 0 || this.givesSeatBack;
+    if (this.#served && hasWork && (wait ?? LAST_SEND_MS) > 0) await this.#last(this.#served, wait);
+    await featuresClosed;
     await this.#device.keepTime(1000); // sending has just kept it
     await this.#served?.close();
     await this.#turn(() => this.#platform.store.close());
@@ -468,7 +502,11 @@ export class Client {
   /** Sends once more, without trying again where no server answers. */
   async #last(device: Device, wait?: number): Promise<void> {
     device.link.hurry();
-    const send = () => device.settle().catch((error: unknown) => {
+    const finish = async (): Promise<void> => {
+      await device.settle(); // it also reads a loan that another program has just got
+      if (this.givesSeatBack) await device.release();
+    };
+    const send = () => finish().catch((error: unknown) => {
       if (error instanceof MusterError) this.#problem = error;
     });
     await within(wait ?? LAST_SEND_MS, this.#turn(() => (wait === undefined ? this.#patience.run(device, send) : send())));

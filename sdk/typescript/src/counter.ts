@@ -2,8 +2,10 @@
 
 import type { Bytes } from "./bytes.js";
 import { MusterError } from "./errors.js";
+import type { Grant } from "./grant.js";
 import type { Holder } from "./holder.js";
 import { creditUsed } from "./reason.js";
+import { NO_MODULE_REMEDY } from "./sentences.js";
 import { COUNT_MAX, type State } from "./state.js";
 
 /** Uses of one module of an item, by their numbers in reports. */
@@ -17,6 +19,18 @@ export interface Uses {
   name: string;
   /** Of the grant: it names the server whose numbers these are. */
   proof?: Bytes;
+}
+
+/** The number of a module in reports; undefined if the grant lacks the module. */
+function ordinalOf({ modules }: Grant, module: string): number | undefined {
+  const ordinal = module === "" || Object.keys(modules).length === 0 ? 0 : modules[module];
+  return typeof ordinal === "number" ? ordinal : undefined;
+}
+
+/** The error for a module that a grant lacks; undefined if the grant has it. */
+export function noModule(grant: Grant, module: string): MusterError | undefined {
+  if (ordinalOf(grant, module) !== undefined) return undefined;
+  return new MusterError("module", `the grant has no module ${module}`, NO_MODULE_REMEDY, grant.item);
 }
 
 export class Counter {
@@ -35,10 +49,8 @@ export class Counter {
       throw new RangeError(`${uses} uses: it is a whole number from 1 on`);
     }
     if (!grant) throw this.noGrant();
-    const ordinal = module === "" || Object.keys(grant.modules).length === 0 ? 0 : grant.modules[module];
-    if (typeof ordinal !== "number") {
-      throw new MusterError("module", `the grant has no module ${module}`, "name one of its modules", grant.item);
-    }
+    const ordinal = ordinalOf(grant, module);
+    if (ordinal === undefined) throw noModule(grant, module);
     return { item, module: ordinal, count: uses, limited: grant.credit > 0, name: module, proof };
   }
 

@@ -13,9 +13,9 @@ import type { LicenseKey } from "./licensekey.js";
 import { type Link, serverClock } from "./link.js";
 import { machineToBind } from "./machine.js";
 import {
-  type Answer, type Body, CAUSE_REVOKED, type CheckIn, encodeChange, encodePing, encodeWait, isMetered, QUOTA_USED,
-  SEAT_STAYS, type Spot, TERM_CREDIT, TERM_ITEM_V2, TERM_LABEL, TERM_PROCESS, TERM_REASONS, TERM_REMAINING, type Use,
-  type Wish,
+  type Answer, type Body, CAUSE_REVOKED, type CheckIn, encodeChange, encodePing, encodeWait, isMetered, isShortSeat,
+  QUOTA_USED, SEAT_STAYS, type Spot, TERM_CREDIT, TERM_ITEM_V2, TERM_LABEL, TERM_PROCESS, TERM_REASONS, TERM_REMAINING,
+  type Use, type Wish,
 } from "./messages.js";
 import { MemoryStore } from "./platform.js";
 import { Presence } from "./presence.js";
@@ -556,6 +556,16 @@ export class Device extends Holder {
       greeted = true;
     }
     throw inVain();
+  }
+
+  /**
+   * Only a floating or server seat is given back at the end. A release would end a loan, and that of any other seat
+   * counts against FreeCap. A shared client UUID may have a valid grant in another store [SOLD-6].
+   */
+  get mayReleaseAtEnd(): boolean {
+    const { grant } = this;
+    return grant !== undefined && isShortSeat(grant.chargeWay) && !this.#sharedUuid
+      && !seat.hasLoan(this.state, this.item);
   }
 
   /** Gives the seat back: the grant ends the moment that this is sent. It stays while no server answers. */

@@ -1,7 +1,7 @@
 /** Every error that an application gets: a code to test for, and a text that says what to do. */
 
 import type { Reason, Use } from "./messages.js";
-import { NOT_PASSED, NOT_PASSED_REMEDY, PASSED } from "./sentences.js";
+import { NOT_PASSED, NOT_PASSED_REMEDY, PASSED, RELEASED_OPTION } from "./sentences.js";
 import { NEXT_PERIOD, TEXTS, UNKNOWN } from "./texts.js";
 
 /** A refusal has the number of docs/internals/PROTOCOL.md, section 8; other faults have a word. */
@@ -74,6 +74,7 @@ function mismatched(code: number, use: Use): [value?: string | number | undefine
     case 107: return [use.version, "version"];
     case 108: return [use.deployment, "deployment"];
     case 109: return [use.edition, "edition"];
+    case 125: return use.released ? [] : [undefined, RELEASED_OPTION];
     default: return [];
   }
 }

@@ -15,6 +15,7 @@ import { MusterError } from "./errors.js";
 import type { Order } from "./exit-thread.js";
 import { isStored, restoreNow } from "./folder.js";
 import { saveLeftovers } from "./leftovers.js";
+import { clearBoards } from "./lock.js";
 import type { Options } from "./node.js";
 import { ownFolder } from "./opening.js";
 
@@ -70,6 +71,8 @@ function haltAtSignal<T extends Pick<Client, "add" | "addCode">>(counter: T): T 
 
 /** The clients with usage on the disk that waits to be sent. */
 let unsent: Started[] = [];
+/** Those, and the clients that give a seat back. */
+let unfinished: Started[] = [];
 
 const sender: Sender = {
   wantsSignals: () => [...started].some((entry) => entry.wantsSignals),
@@ -78,12 +81,14 @@ const sender: Sender = {
     return Promise.allSettled([...started].map(({ client }) => client.close()));
   },
   save() {
-    dropClaims();
     unsent = [...started].filter((entry) => save(entry) || entry.client.unsent > 0);
+    unfinished = [...started].filter((entry) => unsent.includes(entry) || entry.client.givesSeatBack);
+    dropClaims();
+    clearBoards(); // else the thread would leave the seats to this program
   },
   send(deadline) {
-    const entries = performance.now() < deadline ? unsent.filter(threadCanSend) : [];
-    const flags = startThread(entries.map(({ options }) => options));
+    const entries = performance.now() < deadline ? unfinished.filter(threadCanSend) : [];
+    const flags = startThread(entries);
     return () => {
       if (flags) Atomics.wait(flags, entries.length, 0, deadline - performance.now());
       for (const entry of unsent) if (flags?.[entries.indexOf(entry)] !== 1) report(entry, keptForNextRun());
@@ -149,10 +154,11 @@ const THREAD = `import("node:worker_threads").then(({ workerData: order }) =>
   }))`;
 
 /** Returns the flags of the order; undefined if no thread runs. */
-function startThread(all: Options[]): Int32Array | undefined {
+function startThread(all: Started[]): Int32Array | undefined {
   if (all.length === 0) return undefined;
   try {
-    const clients = all.map((options) => ({ ...forOthers(options), dir: options.dir }));
+    const clients = all.map(({ client, options }) =>
+      ({ ...forOthers(options), dir: options.dir, releasesAtEnd: client.givesSeatBack }));
     const flags = new Int32Array(new SharedArrayBuffer(4 * (clients.length + 1)));
     const workerData: Order = { module: threadModule(), clients, flags, stoppedAt: Date.now() };
     new Worker(THREAD, { eval: true, execArgv: [], workerData }).on("error", () => undefined).unref();

@@ -102,11 +102,12 @@ export async function start(
     sendAtExit(client, all, handleSignals ?? process.pid === 1);
     return client;
   };
+  const folder = absolute(dir); // features start later
   const choose = async (common: CommonOptions, attempt: Attempt<Options>) => {
-    const all = await inFolder(dir, common);
+    const all = await inFolder(folder, common);
     return all.home && !all.namedUser ? startInHome(all, attempt) : attempt(all);
   };
-  const shelf = withRemedies(fileShelf(absolute(dir)), options.onProblem);
+  const shelf = withRemedies(fileShelf(folder), options.onProblem);
   return startWith(opener, shelf, licenseKey, vendorKey, product, { label, ...options }, choose);
 }
 

@@ -5,6 +5,7 @@ export type { Adder } from "./adder.js";
 export type { Client } from "./client.js";
 export { type Code, MusterError } from "./errors.js";
 export type { EventKind, LicenseEvent } from "./events.js";
+export type { Feature } from "./feature.js";
 export type { Grant } from "./grant.js";
 export type { ChargeWay, Use } from "./messages.js";
 export type { CheckInOptions } from "./waiting.js";

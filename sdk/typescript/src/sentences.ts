@@ -9,7 +9,7 @@ export const IN_GRACE = (a: string | number, b: string | number): string =>
 export const QUOTA_USED_UP = "the license's quota is used up";
 /** This replaces the general text of LIMIT_EXCEEDED where the item is known to count seats. */
 export const SEATS_TAKEN = "all seats are taken";
-export const SEATS_TAKEN_REMEDY = "wait for a seat, have the operator free seats, or get a larger quota from the vendor";
+export const SEATS_TAKEN_REMEDY = "wait for a seat or tokens, have the operator free seats, or get a larger quota from the vendor";
 /** This has the position, from 1. */
 export const QUEUED = (a: string | number): string =>
   `this device waits for a seat, at position ${a} of the queue`;
@@ -26,6 +26,8 @@ export const NOT_PASSED = (a: string | number): string =>
   `the application passed no ${a}, but the license needs one`;
 export const NOT_PASSED_REMEDY = (a: string | number): string =>
   `pass the ${a} in the application's options`;
+/** This is that name for the day of the release. */
+export const RELEASED_OPTION = "\"released\" day";
 /** This is the remedy of VALIDATION_MISMATCH for an application that names no value. It has the name. */
 export const ALLOW_PROCESS = (a: string | number): string =>
   `have the operator add the process name "${a}" to the project`;
@@ -76,6 +78,18 @@ export const CLOCK_WAS_AHEAD_REMEDY = "if the clock was ahead, have the license 
 export const OTHER_DIRECTORY = "it is for this machine, but the application's directory is new or another one";
 /** This is the reason while it has no uses left. */
 export const DEVICE_LICENSE_USED_UP = "the device license has no uses left";
+/** This follows a count for a module that the grant lacks. */
+export const NO_MODULE_REMEDY = "count through a feature of this module, or ask for the module at the start";
+/** This has the limit. */
+export const TOO_MANY_FEATURES = (a: string | number): string =>
+  `a client holds at most ${a} features`;
+export const TOO_MANY_FEATURES_REMEDY = "close a feature first";
+/** This is the error of a client that the application has opened step by step. */
+export const FEATURE_NEEDS_START = "only a client that was started in one call has features";
+export const FEATURE_NEEDS_START_REMEDY = "call start instead of open";
+/** This is the error for an empty name. */
+export const FEATURE_UNNAMED = "the feature's module is missing";
+export const FEATURE_UNNAMED_REMEDY = "name it as the license does";
 /** This is the problem of a program that ends without an answer from a server. */
 export const UNSENT = "usage is kept on disk for the next run";
 /** This follows the remedy of UNREACHABLE while the client is valid. */

@@ -4,6 +4,7 @@ import { throwIfAborted } from "./abort.js";
 import { buyerError, hideCode } from "./buyer.js";
 import type { Client, Options } from "./client.js";
 import { MusterError } from "./errors.js";
+import type { StartChild } from "./feature.js";
 import { NO_ROOM } from "./hosted.js";
 import type { Use } from "./messages.js";
 import { findLicense, type Shelf } from "./purchase.js";
@@ -22,6 +23,11 @@ export interface StartOptions
    * code: show them, and do not log them.
    */
   portal?: string;
+  /**
+   * True keeps floating and server seats when the client or a feature is closed, until their grants end. Otherwise the
+   * device's last program gives them back, unless they are borrowed, or it has a named user or a secret id.
+   */
+  keepSeat?: boolean;
   /**
    * Receives the errors that no call throws: those of the background work, and usage that stays stored at the end.
    * The default writes to `console.warn`, each kind at most once an hour. It also warns of a start in the grace.
@@ -45,12 +51,18 @@ export async function startWith<Located extends Options>(
   { portal, signal, waitForSeat, onPosition, ...options }: StartOptions,
   choose = (common: Options, attempt: Attempt<Located>) => attempt(common as Located),
 ): Promise<Client> {
-  const { label, namedUser, onChange, fetch, onProblem, ...use } = options;
+  const { label, namedUser, onChange, fetch, onProblem, keepSeat, ...use } = options;
   throwIfAborted(signal);
   timeToWait({ waitForSeat });
   const { licenseKey, keeper, hosted } = await findLicense(text, vendorKey, product, shelf, { portal, fetch, signal });
   const entered = !!text?.trim();
   if (hosted) hosted.entered = entered;
+  const report = onProblem ?? warnSeldom();
+  const startChild: StartChild = (module, childSignal) => // this start keeps an activation code for the children
+    startWith(open, shelf, hosted ? "" : licenseKey, vendorKey, product, {
+      ...options, modules: [module], portal: hosted && portal, signal: childSignal, waitForSeat, onPosition,
+      onChange: undefined, onProblem: report,
+    }, choose);
   let opened = false; // a failure before that says nothing about the entered text
   const attempt: Attempt<Located> = async (located) => {
     const client = await open(located);
@@ -62,7 +74,7 @@ export async function startWith<Located extends Options>(
   try {
     const client = await choose({
       licenseKey, vendorKey, use: { product, ...use }, label, onChange, fetch,
-      onProblem: onProblem ?? warnSeldom(), hosted, namedUser,
+      onProblem: report, hosted, namedUser, releasesAtEnd: !keepSeat, startChild,
     }, attempt);
     if (!hosted) await keeper?.writeEntry(licenseKey);
     if (!onProblem) warnOfGrace(client);

@@ -122,7 +122,8 @@ export const newState = (uuid = random(16)): State => ({
 });
 
 export const NO_LICENSE: License = { of: "", grant: new Uint8Array(0), proof: new Uint8Array(0), item: 0 };
-const LICENSES_MAX = 16;
+/** A client with all its features has 65, and other programs may share the store. */
+const LICENSES_MAX = 128;
 
 /** The project in the name of a license. */
 export const projectOf = (of: string): string => JSON.parse(of)[0];

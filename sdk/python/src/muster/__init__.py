@@ -15,16 +15,17 @@ module costs its children nothing.
 """
 
 from ._adder import Adder
-from ._aio import AsyncAdder, AsyncClient, start_async
+from ._aio import AsyncAdder, AsyncClient, AsyncFeature, start_async
 from ._check import Diagnosis, check
 from ._client import Client, Copied, Grant, State, device_code, start, version
 from ._code import DeviceCode
 from ._errors import Code, MusterError
 from ._events import Event, EventKind
+from ._feature import Feature
 from ._options import ClientOptions, StartOptions
 
 __all__ = [
-    "Adder", "AsyncAdder", "AsyncClient", "Client", "ClientOptions", "Code", "Copied", "DeviceCode", "Diagnosis",
-    "Event", "EventKind", "Grant", "MusterError", "StartOptions", "State", "check", "device_code", "start",
-    "start_async", "version",
+    "Adder", "AsyncAdder", "AsyncClient", "AsyncFeature", "Client", "ClientOptions", "Code", "Copied", "DeviceCode",
+    "Diagnosis", "Event", "EventKind", "Feature", "Grant", "MusterError", "StartOptions", "State", "check",
+    "device_code", "start", "start_async", "version",
 ]

@@ -6,13 +6,14 @@ import asyncio
 import contextlib
 from datetime import date, datetime
 from types import TracebackType
-from typing import TYPE_CHECKING, AsyncGenerator, Optional, Type, Union
+from typing import TYPE_CHECKING, AsyncGenerator, AsyncIterator, Optional, Type, Union
 
 from ._adder import Adder
 from ._client import Client, Grant, State, _begin_start, _started, start
 from ._code import DeviceCode
 from ._errors import MusterError
 from ._events import Event
+from ._feature import Feature
 from ._options import ClientOptions, StartOptions
 from ._wait import Duration, OnPosition
 
@@ -74,6 +75,15 @@ class AsyncClient:
             return await asyncio.to_thread(self._opened.check_in, timeout)
         await self._opened._begin_wait(timeout, wait_for_seat, on_position).follow_async()
         return self.grant
+
+    @contextlib.asynccontextmanager
+    async def feature(self, module: str) -> AsyncIterator[AsyncFeature]:
+        """Hold a module in an ``async with`` block. Cancelling the task ends a wait for a seat."""
+        held = Feature(await self._opened._begin_feature(module).follow_async())
+        try:
+            yield AsyncFeature(held)
+        finally:
+            await asyncio.to_thread(held.close)
 
     async def borrow(self, until: Union[datetime, date], timeout: Optional[float] = None) -> Grant:
         return await asyncio.to_thread(self._opened.borrow, until, timeout)
@@ -150,6 +160,24 @@ class AsyncClient:
         return self._opened.state
 
 
+class AsyncFeature:
+    """A `Feature` for asyncio."""
+
+    def __init__(self, feature: Feature) -> None:
+        self._feature = feature
+
+    @property
+    def valid(self) -> bool:
+        return self._feature.valid
+
+    @property
+    def reason(self) -> Optional[MusterError]:
+        return self._feature.reason
+
+    async def add(self, count: int = 1) -> None:
+        await asyncio.to_thread(self._feature.add, count)
+
+
 class AsyncAdder:
     """An `Adder` for asyncio. `add` and `add_code` count in memory, so they are not awaited.
 
@@ -184,5 +212,5 @@ async def start_async(license_key: str, vendor_key: str, product: str, **options
     """License an application in one call, as `start` does. Cancelling the task ends a wait for a seat."""
     if options.get("wait_for_seat"):
         wait = _begin_start(license_key, vendor_key, product, **options)
-        return AsyncClient._of(_started(await wait.follow_async()))
+        return AsyncClient._of(_started(await wait.follow_async(), options.get("on_position")))
     return AsyncClient._of(await asyncio.to_thread(lambda: start(license_key, vendor_key, product, **options)))

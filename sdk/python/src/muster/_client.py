@@ -16,6 +16,7 @@ from ._adder import Adder
 from ._code import DeviceCode
 from ._errors import Code, MusterError
 from ._events import Event, _Readers
+from ._feature import Feature
 from ._wait import Duration, OnPosition
 
 log = logging.getLogger("muster")
@@ -82,6 +83,7 @@ class Client:
 
     _id = 0
     _started = False  # by `start`: the client lives until the program ends
+    _on_position: OnPosition = None  # that of `start`, for the features
 
     def __init__(
         self,
@@ -154,6 +156,20 @@ class Client:
     def _begin_wait(self, timeout: Optional[float], wait_for_seat: Duration, on_position: OnPosition) -> _wait.Wait:
         times = _wait.milliseconds(wait_for_seat), _native.milliseconds(timeout)
         return _wait.Wait(on_position, "muster_wait_check_in", self._id, *times)
+
+    def feature(self, module: str) -> Feature:
+        """Take the seat or the tokens of a module, until the feature or this client is closed.
+
+        >>> with client.feature("CFD"):
+        ...     solve()
+
+        It asks with the options of `start`, also ``wait_for_seat``. Blocks of one module share one seat. A module that
+        this client's own grant has needs no further seat, and a client holds up to 64 others.
+        """
+        return Feature(self._begin_feature(module).follow())
+
+    def _begin_feature(self, module: str) -> _wait.Wait:
+        return _wait.Wait(self._on_position, "muster_wait_feature", self._id, _native.text(module))
 
     def borrow(self, until: Union[datetime, date], timeout: Optional[float] = None) -> Grant:
         """Check in for a seat that the device keeps without contact. A date means the end of that day in UTC.
@@ -232,7 +248,8 @@ class Client:
     def close(self, timeout: Optional[float] = None) -> None:
         """Send for at most this long (default 5 seconds, 0: not at all), and close.
 
-        An error says that usage waits for the next run.
+        After `start`, it also gives seats back, as the end of the program does. An error says that usage waits for
+        the next run.
         """
         if not self._id:
             return
@@ -313,6 +330,7 @@ def start(
     on_position: OnPosition = None,
     portal: str = "",
     user: str = "",
+    keep_seat: bool = False,
 ) -> Client:
     """License an application in one call.
 
@@ -323,6 +341,9 @@ def start(
     for ``timeout`` seconds, 10 by default and at most. Then it waits for a seat as `Client.check_in` does.
     With ``wait_for_seat``, the background work also queues for a seat that it loses: see `EventKind.QUEUED`.
 
+    At its end, the device's last program gives floating and server seats back, unless they are borrowed, or it has
+    ``keep_seat``, ``client_uuid`` or ``user``.
+
     With ``portal``, the address of the vendor's portal for customers, the license key may be a text with an activation
     code, or "" for the code that was entered last. On `Code.BAD_CODE`, ask the user for the code.
     """
@@ -330,9 +351,9 @@ def start(
         license_key, vendor_key, product, version=version, modules=modules, directory=directory, label=label,
         quiet=quiet, edition=edition, deployment=deployment, charge_way=charge_way, validation=validation,
         client_uuid=client_uuid, instances=instances, copied=copied, timeout=timeout, released=released,
-        wait_for_seat=wait_for_seat, on_position=on_position, portal=portal, user=user,
+        wait_for_seat=wait_for_seat, on_position=on_position, portal=portal, user=user, keep_seat=keep_seat,
     )
-    return _started(wait.follow())
+    return _started(wait.follow(), on_position)
 
 
 def _begin_start(
@@ -351,9 +372,10 @@ def _begin_start(
     return _wait.Wait(on_position, "muster_wait_start", *map(_native.text, keys_and_product), options)
 
 
-def _started(number: int) -> Client:
+def _started(number: int, on_position: OnPosition) -> Client:
     client = Client.__new__(Client)
     client._id, client._started, client._readers = number, True, _Readers(number)
+    client._on_position = on_position
     _native.library().muster_finish_at_signals()
     return client
 

@@ -37,7 +37,7 @@ class Options(Struct):
         ("modules", c_char_p), ("charge_way", c_char_p), ("validation", c_char_p), ("client_uuid", c_char_p),
         ("instances", c_uint32), ("copied", c_uint32), ("label", c_char_p), ("no_label", c_uint32), ("quiet", c_uint32),
         ("start_timeout_ms", c_int64), ("released", c_char_p), ("wait_for_seat_ms", c_int64), ("portal", c_char_p),
-        ("user", c_char_p),
+        ("user", c_char_p), ("keep_seat", c_uint32), ("reserved", c_uint32),
     ]
 
 
@@ -117,6 +117,11 @@ FUNCTIONS: dict[str, list[Any]] = {
     "muster_adder_close": [c_uint64],
     "muster_wait_check_in": [c_uint64, c_int64, c_int64, POINTER(c_uint64)],
     "muster_wait_start": [c_char_p, c_char_p, c_char_p, POINTER(Options), POINTER(c_uint64)],
+    "muster_feature_open": [c_uint64, c_char_p, POINTER(c_uint64)],
+    "muster_feature_valid": [c_uint64],
+    "muster_feature_add": [c_uint64, c_int64],
+    "muster_feature_close": [c_uint64],
+    "muster_wait_feature": [c_uint64, c_char_p, POINTER(c_uint64)],
     "muster_wait_next": [c_uint64, c_int64, POINTER(Progress)],
     "muster_wait_close": [c_uint64],
     "muster_borrow": [c_uint64, c_int64, c_int64],

@@ -47,3 +47,4 @@ class StartOptions(_Asked, total=False):
     wait_for_seat: Optional[Duration]
     on_position: OnPosition
     portal: str
+    keep_seat: bool

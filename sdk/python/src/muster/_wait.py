@@ -37,7 +37,7 @@ class Wait:
         return bool(self._progress.granted)
 
     def follow(self) -> int:
-        """Return when the seat is granted, with the number of a start's client."""
+        """Return when the seat is granted, with the number of a start's client, or of a feature."""
         try:
             green = _green.is_active() and not _green.in_hub()  # then other greenlets run only during the sleep
             while not self._granted(1 if green else _STEP_MS):

@@ -61,10 +61,10 @@ public final class Adder implements AutoCloseable {
       return;
     }
     Standing standing = session.standing(); // once for each module and interval
-    standing.checkModule(name);
     if (standing.left >= 0 || client.finished()) {
       client.add(name, count);
     } else {
+      standing.checkModule(name);
       addTo(name, count, standing.grant);
     }
   }

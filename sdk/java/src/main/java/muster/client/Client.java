@@ -70,6 +70,8 @@ public final class Client implements AutoCloseable {
   private Future<?> lookout;
   /** A release has stopped the background work, which goes on with the next grant. */
   private volatile boolean paused;
+  /** Null unless the client was started in one call. */
+  private volatile Features features;
 
   private Client(Session session, Problems problems) {
     this.problems = problems;
@@ -88,10 +90,13 @@ public final class Client implements AutoCloseable {
 
   /** Licenses an application in one call, with options. Their license key, vendor key and product are not read. */
   public static Client start(String licenseKey, String vendorKey, String product, Options options) {
+    return start(licenseKey, vendorKey, product, options, new Problems(!options.quiet));
+  }
+
+  private static Client start(String licenseKey, String vendorKey, String product, Options options, Problems problems) {
     long wait = millis(options.startTimeout);
     Call whole = new Call(wait, wait);
     Entered entered = options.entered(licenseKey, vendorKey, product, whole);
-    Problems problems = new Problems(!options.quiet);
     Setup setup = options.toStart(entered, vendorKey, product);
     Start start = new Start(setup, entered, problems, options.waitForSeat, options.onPosition);
     Client client = new Client(start.run(wait, whole), problems);
@@ -99,6 +104,12 @@ public final class Client implements AutoCloseable {
       client.problems.accept(new MusterException(Code.DISK_FAILED, client.session.damage(), "check the disk", ""));
     }
     client.problems.warnOfGrace(client.standing());
+    client.session.releasesAtEnd = !options.keepSeat;
+    Options kept = options.copy();
+    boolean hosted = entered.hosted() != null; // the start has kept the activation code
+    String key = hosted ? "" : entered.licenseKey();
+    client.features = new Features(
+        module -> start(key, vendorKey, product, kept.forFeature(module, hosted), problems));
     client.start();
     client.finishAtShutdown();
     return client;
@@ -112,7 +123,7 @@ public final class Client implements AutoCloseable {
     shutdownHook = new Thread(() -> {
       finished = true;
       try {
-        finish(Adder::flush, session::sendLast);
+        finish(Adder::flush, session::end);
       } catch (MusterException e) {
         if (!borrows() || !Faults.isAway(e)) {
           problems.accept(e);
@@ -194,6 +205,42 @@ public final class Client implements AutoCloseable {
   public Grant checkIn(Duration timeout, Duration waitForSeat, IntConsumer onPosition) {
     talk(timeout, new Waiter(session, waitForSeat, onPosition, problems)::checkIn);
     return resume();
+  }
+
+  /**
+   * Takes the seat or the tokens of a module, until the feature or this client is closed.
+   *
+   * <pre>{@code
+   * try (Feature cfd = client.feature("CFD")) {
+   *   solve();
+   * }
+   * }</pre>
+   *
+   * <p>It asks with the options of the start, and so may wait for a seat; interrupting the thread ends that wait.
+   * Features of one module share one seat. A module that this client's own grant has needs no further seat, and a
+   * client holds up to 64 others.
+   */
+  public Feature feature(String module) {
+    if (features == null) {
+      throw new MusterException(
+          Code.BAD_OPTION, Sentences.FEATURE_NEEDS_START, Sentences.FEATURE_NEEDS_START_REMEDY, "");
+    } else if (Options.text(module).isEmpty()) {
+      throw new MusterException(Code.BAD_OPTION, Sentences.FEATURE_UNNAMED, Sentences.FEATURE_UNNAMED_REMEDY, "");
+    }
+    return reasonFor(module).isPresent() ? features.open(module) : new Feature(module, this, () -> { });
+  }
+
+  /** Why the application may not use a module under this client's grant. */
+  Optional<MusterException> reasonFor(String module) {
+    try {
+      Standing standing = standing();
+      if (standing.valid()) {
+        standing.checkModule(module);
+      }
+      return Optional.ofNullable(standing.reason());
+    } catch (MusterException e) {
+      return Optional.of(e);
+    }
   }
 
   /** Borrows the seat until the end of a day in UTC, see {@link #borrow(Instant, Duration)}. */
@@ -450,12 +497,14 @@ public final class Client implements AutoCloseable {
   /**
    * Sends for at most 5 seconds, and closes. What could not be sent goes out in the next run. It waits for the client's
    * threads to end, but at most 5 seconds for a listener that is still running.
+   *
+   * <p>It also closes the features. After a start in one call, it gives seats back, see {@link Options#keepSeat}.
    */
   @Override
   public void close() {
     boolean borrows = borrows();
     try {
-      close(session::sendLast);
+      close(session::end, Client::close);
     } catch (MusterException unsent) {
       if (!borrows || !Faults.isAway(unsent)) {
         Logger.getLogger("muster").warning(ActivationCode.hide(unsent.getMessage()));
@@ -465,11 +514,11 @@ public final class Client implements AutoCloseable {
 
   /** Sends for at most this long, zero not at all, and closes. An exception says that usage waits for the next run. */
   public void close(Duration sending) {
-    close(sending.isZero() ? null : () -> session.send(new Call(millis(sending), 0)));
+    close(sending.isZero() ? null : () -> session.end(new Call(millis(sending), 0)), child -> child.close(sending));
   }
 
   /** With null it sends nothing. */
-  private void close(Runnable sending) {
+  private void close(Runnable sending, Consumer<Client> closeChild) {
     if (closed.getAndSet(true)) {
       if (!threads.includeCurrent()) { // else the first call may be waiting for this thread
         threads.awaitEnd();
@@ -477,6 +526,9 @@ public final class Client implements AutoCloseable {
       return;
     }
     try {
+      if (features != null) {
+        features.close(closeChild);
+      }
       finish(Adder::close, sending);
     } finally {
       session.close();
@@ -516,7 +568,7 @@ public final class Client implements AutoCloseable {
   /** Asks each server once: a program should not end later because it is offline. */
   private void sendLast(Runnable sending) {
     try {
-      if (session.hasUsageToSend()) {
+      if (session.hasUsageToSend() || session.givesSeatBack()) {
         sending.run();
       }
     } catch (MusterException e) {

@@ -42,6 +42,7 @@ public final class Options {
   private String label;
   private Platform platform;
   boolean quiet;
+  boolean keepSeat;
   Duration startTimeout = Duration.ZERO;
   Duration waitForSeat = Duration.ZERO;
   IntConsumer onPosition;
@@ -195,6 +196,15 @@ public final class Options {
     return this;
   }
 
+  /**
+   * Whether floating and server seats stay taken when a started client or a feature ends, until their grants end.
+   * Otherwise the device's last program gives them back, unless they are borrowed, or it has a client UUID or a user.
+   */
+  public Options keepSeat(boolean keep) {
+    keepSeat = keep;
+    return this;
+  }
+
   /** The system's clock, ids and folders, where the SDK does not know them itself. */
   public Options platform(Platform system) {
     platform = system;
@@ -232,6 +242,17 @@ public final class Options {
         .chargeWay(map.get("chargeWay")).validation(map.get("validation")).clientUuid(map.get("clientUuid"))
         .instances(Integer.parseInt(map.get("instances"))).copied(Copied.valueOf(map.get("copied")))
         .label(map.get("label")).released(map.get("released")).portal(map.get("portal")).user(map.get("user"));
+  }
+
+  /** The application may change its options after the start. */
+  Options copy() {
+    Options copy = fromMap(toMap()).directory(directory).platform(platform).quiet(quiet).keepSeat(keepSeat);
+    return copy.startTimeout(startTimeout).waitForSeat(waitForSeat, onPosition);
+  }
+
+  /** The options of a feature's child. Only an activation code still needs the portal. */
+  Options forFeature(String module, boolean hosted) {
+    return copy().modules(module).portal(hosted ? portal : "");
   }
 
   /** Null is a text that is left out. */

@@ -93,7 +93,7 @@ public final class Faults {
       case CLOSED: return "open a new client";
       case NO_GRANT: return Sentences.NO_GRANT_REMEDY;
       case GRANT_OVER: return Sentences.GRANT_ENDED_REMEDY;
-      case NO_SUCH_MODULE: return "name a module of the grant, and ask for it when the client is opened";
+      case NO_SUCH_MODULE: return Sentences.NO_MODULE_REMEDY;
       case UNREACHABLE: return "check the network and the addresses of the license key";
       case SERVER_BUSY: return "try again later";
       case SERVER_CLOCK: return "have the operator set the license server's clock right";

@@ -15,6 +15,7 @@ final class Mismatches {
       case DEPLOYMENT_MISMATCH: return required(refusal, use.deployment, "deployment");
       case EDITION_MISMATCH: return required(refusal, use.edition, "edition");
       case NOTHING_FITS: return passed(refusal, String.join(", ", use.modules));
+      case UPDATES_ENDED: return use.released == 0 ? required(refusal, "", Sentences.RELEASED_OPTION) : refusal;
       case DOMAIN_MISMATCH: case VALIDATION_MISMATCH: return passed(refusal, use.validation);
       default: return refusal;
     }

@@ -16,7 +16,7 @@ final class Refusals {
       case 103: return new String[] {"the domain is not licensed",
         "use a licensed domain; the operator can add one to the project, the vendor to the license"};
       case 104: return new String[] {"nothing in the project has the modules asked for",
-        "ask for fewer modules, or have the operator import a license with them"};
+        "ask for fewer modules at once, or have the operator import a license with them"};
       case 105: return new String[] {"the project id is malformed",
         "copy the license key again, whole"};
       case 106: return new String[] {"the project has no license for this product",
@@ -54,7 +54,7 @@ final class Refusals {
       case 127: return new String[] {"the license does not allow borrowing a seat for so long",
         "choose an earlier day"};
       case 130: return new String[] {"more was asked for than the quota",
-        "ask for fewer instances, or raise the quota with the vendor"};
+        "ask for fewer instances or modules, or raise the quota with the vendor"};
       case 131: return new String[] {"this user is on too many machines",
         "give the seat back on another machine, or ask the operator to free it"};
       case 151: return new String[] {"this device was copied: another one presents the same identity",
@@ -72,11 +72,11 @@ final class Refusals {
       case 200120: return new String[] {"the project has reached its cap of {amount}",
         "ask the operator to raise the cap"};
       case 200130: return new String[] {"more was asked for than the project's cap of {amount}",
-        "ask for fewer instances, or ask the operator to raise the cap"};
+        "ask for fewer instances or modules, or ask the operator to raise the cap"};
       case 300120: return new String[] {"the rest of the quota is reserved for other projects",
         "ask the operator to lower their unused reserve of {amount}"};
       case 300130: return new String[] {"more was asked for than the reserves of other projects leave",
-        "ask for fewer instances, or ask the operator to lower their unused reserve of {amount}"};
+        "ask for fewer instances or modules, or ask the operator to lower their unused reserve of {amount}"};
       case 400120: return new String[] {"the free seats are kept for devices that wait",
         "wait for a seat, or try again later"};
       case 500120: return new String[] {"no more seats can be borrowed from the quota of {amount}",
@@ -88,7 +88,7 @@ final class Refusals {
       case 800120: return new String[] {"the seat goes to a waiting device, since it was not used for {amount} minutes",
         "wait for a seat, or try again later"};
       case 900120: return new String[] {"all seats are taken",
-        "wait for a seat, have the operator free seats, or get a larger quota from the vendor"};
+        "wait for a seat or tokens, have the operator free seats, or get a larger quota from the vendor"};
       default: return UNKNOWN;
     }
   }

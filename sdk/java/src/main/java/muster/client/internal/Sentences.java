@@ -16,7 +16,7 @@ public final class Sentences {
   public static final String SEATS_TAKEN =
       "all seats are taken";
   public static final String SEATS_TAKEN_REMEDY =
-      "wait for a seat, have the operator free seats, or get a larger quota from the vendor";
+      "wait for a seat or tokens, have the operator free seats, or get a larger quota from the vendor";
   /** This has the position, from 1. */
   public static final String QUEUED =
       "this device waits for a seat, at position %s of the queue";
@@ -34,6 +34,9 @@ public final class Sentences {
       "the application passed no %s, but the license needs one";
   public static final String NOT_PASSED_REMEDY =
       "pass the %s in the application's options";
+  /** This is that name for the day of the release. */
+  public static final String RELEASED_OPTION =
+      "\"released\" day";
   /** This is the remedy of VALIDATION_MISMATCH for an application that names no value. It has the name. */
   public static final String ALLOW_PROCESS =
       "have the operator add the process name \"%s\" to the project";
@@ -103,6 +106,24 @@ public final class Sentences {
   /** This is the reason while it has no uses left. */
   public static final String DEVICE_LICENSE_USED_UP =
       "the device license has no uses left";
+  /** This follows a count for a module that the grant lacks. */
+  public static final String NO_MODULE_REMEDY =
+      "count through a feature of this module, or ask for the module at the start";
+  /** This has the limit. */
+  public static final String TOO_MANY_FEATURES =
+      "a client holds at most %s features";
+  public static final String TOO_MANY_FEATURES_REMEDY =
+      "close a feature first";
+  /** This is the error of a client that the application has opened step by step. */
+  public static final String FEATURE_NEEDS_START =
+      "only a client that was started in one call has features";
+  public static final String FEATURE_NEEDS_START_REMEDY =
+      "call start instead of open";
+  /** This is the error for an empty name. */
+  public static final String FEATURE_UNNAMED =
+      "the feature's module is missing";
+  public static final String FEATURE_UNNAMED_REMEDY =
+      "name it as the license does";
   /** This is the problem of a program that ends without an answer from a server. */
   public static final String UNSENT =
       "usage is kept on disk for the next run";

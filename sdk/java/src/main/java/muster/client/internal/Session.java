@@ -26,6 +26,7 @@ import muster.client.internal.wire.Bytes;
 import muster.client.internal.wire.Crypto;
 import muster.client.internal.wire.DeviceLicense;
 import muster.client.internal.wire.Reader;
+import muster.client.internal.wire.Use;
 import muster.client.internal.wire.VerifiedGrant;
 
 /**
@@ -33,6 +34,10 @@ import muster.client.internal.wire.VerifiedGrant;
  * Under a device license there is no link, no sender and no patience.
  */
 public final class Session {
+  /** The application was started in one call, and does not keep its seat. */
+  public volatile boolean releasesAtEnd;
+  /** The grant that {@link #end} has given back. Other shutdown hooks may still count under it. */
+  private volatile VerifiedGrant finalGrant;
   /** Calls that wait for a seat. */
   final Set<Waiter> waiters = Collections.newSetFromMap(new ConcurrentHashMap<>());
   /** The application waits for its seats, so the background work does that too. */
@@ -123,7 +128,7 @@ public final class Session {
   public boolean add(String module, long count) {
     restore();
     try {
-      return withDevice(d -> d.add(null, module, count));
+      return withDevice(d -> d.add(finalGrant, module, count));
     } catch (MusterException e) {
       MusterException reason = setup.hosted != null && e.code() == Code.NO_GRANT ? standing().reason() : null;
       throw reason == null ? e : reason;
@@ -168,9 +173,32 @@ public final class Session {
     }
   }
 
-  /** Sends at the end of a program that has named no time to wait. */
-  public void sendLast() {
-    briefly(Timing.LAST_SEND_MILLIS, this::send);
+  /** Calls {@link #end(Call)} for a program that has named no time to wait. */
+  public void end() {
+    briefly(Timing.LAST_SEND_MILLIS, this::end);
+  }
+
+  /** Sends at the end of a program, and gives the seat back where the rule says so. */
+  public void end(Call call) {
+    if (givesSeatBack()) {
+      finalGrant = standing().grant;
+      release(call);
+    } else {
+      send(call);
+    }
+  }
+
+  /**
+   * Only a floating or server seat is given back at the end [APP-11]. A release would end a loan, and that of any other
+   * seat counts against FreeCap. A shared client UUID may have a valid grant in another directory [SOLD-6].
+   */
+  public boolean givesSeatBack() {
+    if (!releasesAtEnd || setup.hasDeviceLicense() || setup.sharesUuid()) {
+      return false;
+    }
+    VerifiedGrant grant = standing().grant;
+    return grant != null && Use.shortSeat(grant.chargeWay)
+        && !withDevice(d -> d.store.read(state -> state.hasLoan(grant.item)));
   }
 
   /** Files that were found damaged, each on a line. */

@@ -50,7 +50,7 @@ public final class Start {
       return session;
     } catch (RuntimeException e) {
       if (e instanceof MusterException && Hosted.isRefusal((MusterException) e)) {
-        attempt(session::sendLast); // what waits has to count all the same [APP-8]
+        attempt(session::end); // what waits has to count all the same [APP-8]
       }
       session.close();
       throw e;

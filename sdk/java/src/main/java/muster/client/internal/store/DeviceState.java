@@ -24,7 +24,8 @@ public final class DeviceState {
   static final int LINES_MAX = 262_144;
   /** The newest lines, among which one of the same slot and module is looked for. */
   private static final int LINES_SEARCHED = 512;
-  private static final int LICENSES_MAX = 64;
+  /** A client with all its features has 65, and other programs may share the directory. */
+  private static final int LICENSES_MAX = 128;
 
   /** Empty in a new state. */
   byte[] uuid = Bytes.NONE;
@@ -208,7 +209,7 @@ public final class DeviceState {
     return found;
   }
 
-  boolean hasLoan(long item) {
+  public boolean hasLoan(long item) {
     return holding(item).stream().anyMatch(license -> new GrantSummary(license.grant).borrowed);
   }
 
