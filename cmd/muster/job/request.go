@@ -54,10 +54,12 @@ func (r *request) addFlags(cmd *cobra.Command) {
 	f.Uint32Var(&r.use.Version, "product-version", 0, "major version, for a license that names versions")
 	f.StringVar(&r.use.Edition, "edition", "", "edition, for a license that names one")
 	f.StringVar(&r.use.Deployment, "deployment", "", "server, desktop or embedded, for a license that names one")
+	f.StringVar(&r.use.Released, "released", "",
+		"day of the program's release, such as 2027-03-01, for a license whose updates end")
 	f.StringVar(&r.use.Validation, "validation", "",
 		`name for a project that allows only some processes (default: that of the job's program, or "muster")`)
 	f.StringVar(&r.user, "user", "", "name of the person, for named users and allow lists (default: none)")
-	f.StringSliceVar(&r.use.Modules, "modules", nil, "modules that the license must have")
+	f.StringSliceVar(&r.use.Modules, "modules", nil, "modules that one item of the license must have")
 	f.StringSliceVar(&r.vendorKeys, "vendor-key", nil,
 		"public key that must have signed the license, or its file (default: trust the server of the license key)")
 	input.Names(f, "vendor-key")
@@ -68,6 +70,9 @@ func (r *request) readKeys(cmd *cobra.Command) (err error) {
 	r.stderr = cmd.ErrOrStderr()
 	if err := protocol.CheckUser(r.user); err != nil && cmd.Flags().Changed("user") {
 		return remote.Usage("--user: %w", err)
+	}
+	if err := r.use.Check(); err != nil {
+		return remote.Usage("%w", err)
 	}
 	if r.key, err = operator.LicenseKey(cmd, r.key); err != nil {
 		return err

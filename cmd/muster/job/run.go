@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"runtime"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -28,6 +29,7 @@ const (
 // runner is one "muster run".
 type runner struct {
 	request
+	modules     []string
 	wait        time.Duration
 	waitGiven   bool
 	keepRunning bool
@@ -48,6 +50,9 @@ Input, output and the exit code pass through. In the program, "muster use" and "
 Under floating and server licenses, each job takes a seat of its own. One job at a time can use a seat that an
 application has borrowed on this machine, if the flags ask for the same version and modules.
 Under all other licenses, a machine's jobs are one device, which keeps its seat. With --user, that seat is the person's.
+
+Each --module takes the seat of an add-on, or the tokens of a module, beside the job's own seat. The job gets all of
+them or none, and holds none while it waits for its start. It is paused while any of them is missing.
 
 Signals go to the program, and on Linux SIGTERM also goes to its children. If the program ends after a signal, its
 children get SIGTERM, and SIGKILL 10 seconds later; the job holds the seat until then. After an ordinary end they
@@ -73,14 +78,16 @@ Own exit codes:
   125  no license, no server, or a wrong flag
   126  the program can't be run
   127  the program was not found`,
-		Example: "  export MUSTER_LICENSE_KEY=muster1...\n  muster run --wait 30m -- make all",
-		Args:    cobra.MinimumNArgs(1),
-		RunE:    r.run,
+		Example: "  export MUSTER_LICENSE_KEY=muster1...\n  muster run --wait 30m -- make all\n" +
+			"  muster run --module CFD --module FEA -- ./solve",
+		Args: cobra.MinimumNArgs(1),
+		RunE: r.run,
 	}
 	r.addFlags(cmd)
 	f := cmd.Flags()
 	f.SetInterspersed(false) // flags after the program are its own
 	cli.PassesArgs(cmd)
+	f.StringSliceVar(&r.modules, "module", nil, "modules to hold as features: add-ons, or modules of a token pool")
 	f.DurationVar(&r.wait, "wait", 0,
 		"how long to wait for a seat and for the server; 0s means not at all (default: only for a seat, without limit)")
 	f.BoolVar(&r.keepRunning, "keep-running", false, "let the program continue if the license is lost")
@@ -92,12 +99,12 @@ func (r *runner) run(cmd *cobra.Command, args []string) error {
 		return err
 	}
 	r.signals = catchSignals()
-	s, signal, err := r.getSeat()
+	h, signal, err := r.getSeats()
 	if signal == nil && err == nil {
-		signal, err = r.runProgram(s)
+		signal, err = r.runProgram(h)
 	}
-	if s != nil {
-		s.leave()
+	if h != nil {
+		h.leave()
 	}
 	if signal != nil {
 		return endBy(signal)
@@ -109,6 +116,9 @@ func (r *runner) run(cmd *cobra.Command, args []string) error {
 func (r *runner) prepare(cmd *cobra.Command, args []string) error {
 	if r.wait < 0 {
 		return remote.Usage("--wait is a time such as 30m, or 0s")
+	}
+	if slices.Contains(r.modules, noModule) || cmd.Flags().Changed("module") && len(r.modules) == 0 {
+		return remote.Usage("--module has an empty name: name the module as the license does")
 	}
 	r.waitGiven = cmd.Flags().Changed("wait")
 	if !r.waitGiven {
@@ -138,15 +148,15 @@ func (r *runner) joinParent() error {
 	return r.join(parent)
 }
 
-// getSeat waits for a seat, unless a signal comes first. The caller leaves a seat that is not nil, in any case.
-func (r *runner) getSeat() (s *seat, signal os.Signal, err error) {
+// getSeats waits for the seats, unless a signal comes first. The caller leaves a holding that is not nil, in any case.
+func (r *runner) getSeats() (h *holding, signal os.Signal, err error) {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
 		f := search{request: &r.request, began: time.Now(), wait: r.wait, patient: r.waitGiven}
-		s, err = f.findByEitherName(ctx)
+		h, err = f.findAll(ctx, r.modules)
 	}()
 	select {
 	case signal = <-r.signals:
@@ -154,19 +164,22 @@ func (r *runner) getSeat() (s *seat, signal os.Signal, err error) {
 		<-done
 	case <-done:
 	}
-	return s, signal, err
+	return h, signal, err
 }
 
-// runProgram runs the program under a seat. It returns the signal that has ended it, or else its [Ended].
-func (r *runner) runProgram(s *seat) (os.Signal, error) {
+// runProgram runs the program under its seats. It returns the signal that has ended it, or else its [Ended].
+func (r *runner) runProgram(h *holding) (os.Signal, error) {
 	// Linux sends the parent-death signal when the thread ends that has started the program.
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	changes := make(chan change)
-	defer s.hold(func(ctx context.Context) { r.watch(ctx, s, changes) })()
-	r.program.Env = append(os.Environ(), keyVariable+"="+r.key, jobVariable+"="+s.entry.path,
+	status := &jobStatus{request: &r.request, changes: changes}
+	for _, s := range h.seats {
+		defer s.hold(func(ctx context.Context) { r.watch(ctx, s, status) })()
+	}
+	r.program.Env = append(os.Environ(), keyVariable+"="+r.key, jobVariable+"="+h.base.entry.path,
 		vendorVariable+"="+r.vendorWords())
-	untie, err := tie(r.program, s.entry.lock)
+	untie, err := tie(r.program, h.seats[0].entry.lock)
 	if err != nil {
 		return nil, fmt.Errorf("the program can't be tied to its seat: %w", err)
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -27,41 +28,69 @@ type change struct {
 	lost   error
 }
 
-// watch follows the grant of a seat until ctx ends, or the job has to.
-func (r *runner) watch(ctx context.Context, s *seat, changes chan<- change) {
-	tell := func(c change) {
-		select {
-		case changes <- c:
-		case <-ctx.Done():
-		}
+// jobStatus joins the states of a job's seats: the job is paused while any of them is.
+type jobStatus struct {
+	*request
+	changes chan<- change
+
+	mu     sync.Mutex
+	paused int // seats
+}
+
+func (j *jobStatus) tell(ctx context.Context, c change) {
+	select {
+	case j.changes <- c:
+	case <-ctx.Done():
 	}
+}
+
+func (j *jobStatus) pause(ctx context.Context) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.paused++
+	if j.paused == 1 {
+		j.tell(ctx, change{paused: true})
+		j.say("the program is paused until it has a license again")
+	}
+}
+
+func (j *jobStatus) resume(ctx context.Context) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.paused--
+	if j.paused == 0 {
+		j.say("the program continues")
+		j.tell(ctx, change{})
+	}
+}
+
+// watch follows the grant of a seat until ctx ends, or the job has to.
+func (r *runner) watch(ctx context.Context, s *seat, status *jobStatus) {
 	for s.awaitEnd(ctx) {
-		err := r.bridge(ctx, s, tell)
+		err := r.bridge(ctx, s, status)
 		switch {
 		case err == nil || ctx.Err() != nil:
 		case r.keepRunning:
 			r.warn(fmt.Errorf("the program goes on without a license: %w", err))
 			s.queueAgain(ctx)
 		default:
-			tell(change{lost: err})
+			status.tell(ctx, change{lost: err})
 			return
 		}
 	}
 }
 
 // bridge follows the end of a grant, and returns nil when the job has a new one.
-func (r *runner) bridge(ctx context.Context, s *seat, tell func(change)) error {
+func (r *runner) bridge(ctx context.Context, s *seat, status *jobStatus) error {
 	if r.keepRunning || !canPause {
 		return s.regain(ctx, briefly, 0)
 	}
-	tell(change{paused: true})
-	r.say("the program is paused until it has a license again")
+	status.pause(ctx)
 	forServer, forSeat := r.timesToWait(s.spool.Grant())
 	if err := s.regain(ctx, forServer, forSeat); err != nil {
 		return err
 	}
-	r.say("the program continues")
-	tell(change{})
+	status.resume(ctx)
 	return nil
 }
 
