@@ -62,6 +62,7 @@ var cases = []namedCase{
 	{"repeated codes count once", second(repeatedCodes)},
 	{"terms: values and remaining uses", third(readLicense)},
 	{"terms: updates until a day", third(updatesUntil)},
+	{"terms: an application that names no day of release", withFeatures(undated)},
 	{"terms: a proof that leaves them out", third(downgradedProof)},
 	{"terms: a quota that starts again each month", third(period)},
 	{"terms: a new month brings its figures without a call", third(newPeriod)},
@@ -99,6 +100,16 @@ var cases = []namedCase{
 	{"started: a start without a server takes no seat later", fourth(startWithoutServer)},
 	{"started: nor does a first start that loses a message and is killed", fourth(brokenStarts(false))},
 	{"started: nor does such a start of a known device", fourth(brokenStarts(true))},
+	{"end: the last program gives a floating seat back", drawnUUID(seatAtClose)},
+	{"end: also without a close, and with its features", drawnUUID(seatAtExit)},
+	{"end: kept, borrowed, node-locked and users' seats stay", withFeatures(seatsThatStay)},
+	{"end: without a server, the grant stays", drawnUUID(endWithoutServer)},
+	{"modules: features of add-ons", drawnUUID(featuresOfAddOns)},
+	{"modules: wrong features, and one without a server", withFeatures(wrongFeatures)},
+	{"modules: a feature waits for its seat", drawnUUID(featureWaits)},
+	{"modules: features of a token pool", drawnUUID(featuresOfPool)},
+	{"modules: 64 features", drawnUUID(manyFeatures)},
+	{poolCase, fourth(startsOfPool)},
 	{"activation code: a pasted email, and a restart without the portal", fifth(pastedMail)},
 	{"activation code: missing, mistyped, unknown", fifth(wrongCodes)},
 	{"activation code: a full license, and a freed seat", fifth(fullLicense)},
@@ -164,6 +175,9 @@ const (
 	slowCase     = "defaults: a slow line"
 	suspendCase  = "started: a suspend, and the queue for the lost seat"
 )
+
+// poolCase also runs with the SDKs of earlier releases, whose own suite lacks it.
+const poolCase = "modules: a token pool serves one start for each module"
 
 const week = 7 * 24 * time.Hour
 

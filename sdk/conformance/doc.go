@@ -85,6 +85,16 @@
 // A driver of "version": 8 knows no further operation, but may "launch" again after "close". For other drivers, the
 // cases of edges.go and the home lives are absent.
 //
+// A driver that answers "features": 1 to "sdk" also holds features. For other drivers, most cases of modules.go are
+// absent. Its "launch" may have "keepSeat": 1. The operations of a feature act on the module's newest open one.
+//
+//	{"op": "feature", "module": "CFD"}         {}: opens one
+//	{"op": "featureValid", "module": "CFD"}    as "valid"
+//	{"op": "featureAdd", "module": "CFD", "count": 3}
+//	{"op": "closeFeature", "module": "CFD"}
+//	{"op": "end"}                              closes the launched client as an application does, with sending
+//	{"op": "exit"}                             no answer: the language's usual call to end the process with status 0
+//
 // Each case is one life of a device, against a server that was started for it. Network lives (lives.go) and home lives
 // (homelives.go) are random ones, each made from its seed.
 package main

@@ -104,7 +104,7 @@ func keepCasesOf(sources string) error {
 		text = append(text, more...)
 	}
 	cases = slices.DeleteFunc(cases, func(one namedCase) bool {
-		newer := !bytes.Contains(text, []byte(strconv.Quote(one.name)))
+		newer := one.name != poolCase && !bytes.Contains(text, []byte(strconv.Quote(one.name)))
 		if newer {
 			fmt.Printf("left out, because it is newer: %s\n", one.name)
 		}
@@ -274,7 +274,10 @@ func introduce(line string) (sdk, error) {
 		return sdk{}, fmt.Errorf("the driver %q: %w\n%s", line, err, d.stderr.String())
 	}
 	version, _ := answer["version"].(float64)
-	return sdk{name, line, int(processes), int(version), answer["phone"] == 1.0, answer["datagrams"] == 1.0, ""}, d.quit()
+	return sdk{
+		name: name, line: line, processes: int(processes), version: int(version),
+		phone: answer["phone"] == 1.0, features: answer["features"] == 1.0, datagrams: answer["datagrams"] == 1.0,
+	}, d.quit()
 }
 
 func runCase(of sdk, f func(*world)) (err error) {

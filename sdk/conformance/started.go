@@ -221,10 +221,12 @@ func (w *world) has(directory string) bool {
 	return err == nil
 }
 
+var errNoExit = errors.New("the system ends an app without a signal or an exit")
+
 // counting starts a program that has 3 uses on disk and 100 in an adder.
 func (w *world) counting(directory string, options ...any) *device {
 	if w.sdk.phone {
-		panic(cannot{errors.New("the system ends an app without a signal or an exit")})
+		panic(cannot{errNoExit})
 	}
 	d := w.launched(directory, options...)
 	d.do("add", "module", "QR", "count", 3)

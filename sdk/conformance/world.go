@@ -35,6 +35,7 @@ type sdk struct {
 	processes int    // that may share a directory; 0: any number
 	version   int    // of its driver, see doc.go
 	phone     bool   // an app is one process, and knows nothing of the machine
+	features  bool   // it knows features and keepSeat
 	datagrams bool   // it sends reports as datagrams
 	partner   string // starts the driver of another language that shares its default directories; "" if there is none
 }
@@ -155,6 +156,9 @@ func (d *device) try(op string, fields ...any) (answer object, code string) {
 	if op == "open" || op == "launch" {
 		question = d.options
 		question["op"] = op
+	}
+	if !d.w.sdk.features { // it always keeps its seat
+		delete(question, "keepSeat")
 	}
 	for i := 0; i+1 < len(fields); i += 2 {
 		question[fields[i].(string)] = fields[i+1]

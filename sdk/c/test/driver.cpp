@@ -109,6 +109,7 @@ static void launch(Object& q) {
   o.portal = q["portal"];
   o.user = q["user"];
   o.label = q["label"];
+  o.keepSeat = q.count("keepSeat");
   if (q.count("waitForSeat")) o.waitForSeat.time = std::chrono::seconds(std::stoll(q["waitForSeat"]));
   client = std::make_unique<muster::Client>(muster::start(q["licenseKey"], q["vendorKey"], q["product"], o));
   muster_finish_at_signals();
@@ -125,9 +126,13 @@ static void hold(Object& q) {
   adders.back().add(q["module"], std::stoll(q["count"]));
 }
 
-static std::string valid() {
-  const auto reason = client->reason();
-  return R"({"valid": )" + std::to_string(client->valid()) +
+// The open features of each module; the newest comes last. They are never destroyed, so the library ends them.
+static auto& features = *new std::map<std::string, std::vector<muster::Feature>>;
+
+template <class Holder>
+static std::string valid(const Holder& holder) {
+  const auto reason = holder.reason();
+  return R"({"valid": )" + std::to_string(holder.valid()) +
          (reason ? R"(, "reason": ")" + std::string(reason->name()) + R"(", "text": )" + quote(reason->what()) + "}"
                  : "}");
 }
@@ -249,8 +254,14 @@ static std::string time(Object& q) {
 
 static std::string answer(Object& q) {
   const std::string& op = q["op"];
-  if (op == "sdk") return R"({"name": "C and C++", "processes": 0, "version": 8, "datagrams": 1})";
-  if (op == "valid") return valid();
+  if (op == "sdk") return R"({"name": "C and C++", "processes": 0, "version": 8, "datagrams": 1, "features": 1})";
+  if (op == "valid") return valid(*client);
+  if (op == "feature") features[q["module"]].push_back(client->feature(q["module"]));
+  if (op == "featureValid") return valid(features[q["module"]].back());
+  if (op == "featureAdd") features[q["module"]].back().add(std::stoll(q["count"]));
+  if (op == "closeFeature") features[q["module"]].pop_back();
+  if (op == "end") client.reset();
+  if (op == "exit") std::exit(0);
   if (op == "grant") return grant();
   if (op == "remaining")
     return R"({"remaining": )" + figure(client->remaining()) + R"(, "left": )" + figure(client->left()) + "}";

@@ -22,9 +22,9 @@ type question struct {
 
 	Code, Released, Portal, User string
 
-	Version, Instances    uint32
-	Count, Until, Seconds int64
-	WaitForSeat, Handles  int64
+	Version, Instances             uint32
+	Count, Until, Seconds          int64
+	WaitForSeat, Handles, KeepSeat int64
 }
 
 func main() {
@@ -56,8 +56,11 @@ func do(s **spool.Spool, q *question, answer map[string]any) (err error) {
 		return err
 	}
 	switch q.Op {
+	case "feature", "featureValid", "featureAdd", "closeFeature":
+		err = doFeature(*s, q, answer)
 	case "sdk":
 		answer["name"], answer["processes"], answer["version"], answer["datagrams"] = "Go", 0, 8, 1
+		answer["features"] = 1
 	case "open":
 		*s, err = open(q)
 	case "checkIn":

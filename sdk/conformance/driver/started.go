@@ -33,7 +33,10 @@ func doStarted(s **spool.Spool, q *question, answer map[string]any) (known bool,
 		answer["signals"] = len(signals)
 	case "throw":
 		panic("the application fails")
-	case "close":
+	case "exit":
+		_ = app.Close() // os.Exit runs no deferred call
+		os.Exit(0)
+	case "close", "end":
 		if app == nil {
 			return false, nil
 		}
@@ -51,6 +54,9 @@ func launch(q *question) (*spool.App, error) {
 		spool.WithWaitForSeat(time.Duration(q.WaitForSeat)*time.Second, nil),
 		spool.WithPortal(q.Portal), spool.WithUser(q.User),
 		func(o *spool.StartOptions) { o.Dir, o.Label = q.Directory, cmp.Or(q.Label, o.Label) },
+	}
+	if q.KeepSeat == 1 {
+		options = append(options, spool.WithKeepSeat())
 	}
 	if q.Handles == 1 {
 		signal.Notify(signals, syscall.SIGTERM, os.Interrupt)

@@ -27,6 +27,7 @@ namespace Muster.Tests
         private static Task<Grant> waiting;
         private static readonly ConcurrentQueue<string> Heard = new ConcurrentQueue<string>();
         private static readonly List<Adder> Adders = new List<Adder>();
+        private static readonly List<KeyValuePair<string, Feature>> Features = new List<KeyValuePair<string, Feature>>();
         private static volatile Thread listener;
 #if NET
         private static readonly List<IDisposable> Handlers = new List<IDisposable>();
@@ -61,7 +62,7 @@ namespace Muster.Tests
             Func<string, int> number = name => q.ContainsKey(name) ? int.Parse(q[name]) : 0;
             switch (q["op"])
             {
-                case "sdk": return "{\"name\": \"C#\", \"processes\": 0, \"version\": 8, \"datagrams\": 1}";
+                case "sdk": return Json("name", "C#", "processes", 0, "version", 8, "datagrams", 1, "features", 1);
                 case "valid":
                     if (client.IsValid) return "{\"valid\": 1}";
                     var reason = client.Reason;
@@ -147,6 +148,29 @@ namespace Muster.Tests
                     break;
                 case "handled": return Json("signals", Signals);
                 case "throw": throw new InvalidOperationException("the application fails");
+                case "end": client.Dispose(); break;
+                case "exit": Environment.Exit(0); break;
+                case "feature":
+                    Features.Add(new KeyValuePair<string, Feature>(q["module"], client.Feature(q["module"])));
+                    break;
+                default: return AnswerOfFeature(q, Features.FindLastIndex(open => open.Key == q["module"]));
+            }
+            return "{}";
+        }
+
+        private static string AnswerOfFeature(Dictionary<string, string> q, int index)
+        {
+            var feature = Features[index].Value;
+            switch (q["op"])
+            {
+                case "featureValid":
+                    return feature.IsValid
+                        ? Json("valid", 1) : Json("valid", 0, "reason", feature.Reason.Code.ToString());
+                case "featureAdd": feature.Add(long.Parse(q["count"])); break;
+                case "closeFeature":
+                    Features.RemoveAt(index);
+                    feature.Dispose();
+                    break;
             }
             return "{}";
         }
@@ -161,6 +185,7 @@ namespace Muster.Tests
                 Portal = q.ContainsKey("portal") ? q["portal"] : null,
                 User = q.ContainsKey("user") ? q["user"] : null,
                 Label = q.ContainsKey("label") ? q["label"] : null,
+                KeepSeat = q.ContainsKey("keepSeat"),
                 WaitForSeat = TimeSpan.FromSeconds(q.ContainsKey("waitForSeat") ? int.Parse(q["waitForSeat"]) : 0)
             });
             client.LicenseChanged += (sender, e) =>

@@ -10,6 +10,7 @@ from datetime import datetime, timezone
 import muster
 
 client = None
+features = {}  # the open ones of each module; the newest comes last
 kinds, heard, signals, adders = [], [], [], []
 
 
@@ -34,9 +35,9 @@ def time_adds(module, count):
     return {"nanoseconds": sorted(times)[count // 2]}
 
 
-def valid():
-    reason = client.reason
-    return {"valid": int(client.valid), **({"reason": reason.code.name, "text": str(reason)} if reason else {})}
+def valid(holder):
+    reason = holder.reason
+    return {"valid": int(holder.valid), **({"reason": reason.code.name, "text": str(reason)} if reason else {})}
 
 
 def start():
@@ -46,7 +47,7 @@ def start():
 
 def launch(
     directory, vendorKey, product, version, licenseKey="", modules="", waitForSeat=0, handles=0, portal="", user="",
-    label=None,
+    label=None, keepSeat=0,
 ):
     global client
     if handles:
@@ -54,7 +55,7 @@ def launch(
             signal.signal(number, lambda number, frame: signals.append(number))
     client = muster.start(
         licenseKey, vendorKey, product, directory=directory, version=version, modules=modules.split(","),
-        wait_for_seat=waitForSeat, portal=portal, user=user, label=label)
+        wait_for_seat=waitForSeat, portal=portal, user=user, label=label, keep_seat=bool(keepSeat))
     client.on_event(lambda e: heard.append(f"{e.kind.value}{f' {e.position}' if e.position else ''}: {e.text}"))
 
 
@@ -118,10 +119,10 @@ operations = {
     "ownCode": lambda: {"code": client.device_code().text},
     "load": load,
     "time": time_adds,
-    "sdk": lambda: {"name": "Python", "processes": 0, "version": 8, "datagrams": 1},
+    "sdk": lambda: {"name": "Python", "processes": 0, "version": 8, "datagrams": 1, "features": 1},
     "open": open_client,
     "checkIn": lambda: client.check_in() and None,
-    "valid": valid,
+    "valid": lambda: valid(client),
     "start": start,
     "events": lambda: {"events": ",".join(kinds.pop(0) for _ in range(len(kinds)))},
     "addCode": lambda module, code: {"counted": int(client.add_code(module, code))},
@@ -134,6 +135,12 @@ operations = {
     "heard": lambda: {"events": "|".join(heard.pop(0) for _ in range(len(heard)))},
     "hold": hold,
     "handled": lambda: {"signals": len(signals)},
+    "feature": lambda module: features.setdefault(module, []).append(client.feature(module)),
+    "featureValid": lambda module: valid(features[module][-1]),
+    "featureAdd": lambda module, count: features[module][-1].add(count),
+    "closeFeature": lambda module: features[module].pop().close(),
+    "end": lambda: client.close(),
+    "exit": sys.exit,
     "throw": lambda: 1 / 0,
 }
 

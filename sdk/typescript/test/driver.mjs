@@ -5,7 +5,7 @@ import { answerer, launched, microseconds } from "./operations.mjs";
 
 const sdk = () => import("../dist/node.js");
 const answer = answerer(sdk, (dir) => ({ dir: dir || undefined }), {
-  sdk: () => ({ name: "TypeScript", processes: 0, version: 8 }),
+  sdk: () => ({ name: "TypeScript", processes: 0, version: 8, features: 1 }),
   deviceCode: async ({ directory, product }) => ({ code: await (await sdk()).deviceCode(product, { dir: directory }) }),
   load: async () => ({ microseconds: await microseconds(sdk) }),
 });

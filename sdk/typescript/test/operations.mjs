@@ -30,6 +30,7 @@ export async function microseconds(work) {
 let client;
 const events = [];
 const heard = [];
+const features = {}; // the open ones of each module; the newest comes last
 let waiting;
 let signals = 0;
 export let launched = false;
@@ -56,13 +57,13 @@ const openers = (sdk, place) => ({
   async open(question) {
     client = await (await sdk()).open({ ...optionsOf(question), ...place(question.directory) });
   },
-  async launch({ waitForSeat = 0, handles, ...question }) {
+  async launch({ waitForSeat = 0, handles, keepSeat, ...question }) {
     if (handles) for (const signal of ["SIGTERM", "SIGINT"]) process.on(signal, () => signals++);
     const { licenseKey, vendorKey, label, namedUser, use: { product, ...use } } = optionsOf(question);
     const options = {
       ...use, ...place(question.directory), label, namedUser, waitForSeat: waitForSeat * 1000,
       onProblem: ({ message }) => globalThis.process?.stderr?.write(`${message}\n`),
-      handleSignals: true,
+      handleSignals: true, keepSeat: keepSeat === 1,
     };
     client = await (await sdk()).start(licenseKey, vendorKey, product, options);
     launched = true;
@@ -78,9 +79,11 @@ function optionsOf({ op, directory, licenseKey, vendorKey, modules = "", chargeW
 }
 
 function codeOf(error, op) {
-  if (error instanceof RangeError) return op === "open" ? "BAD_OPTION" : "BAD_COUNT";
+  if (error instanceof RangeError) return op === "open" || op === "feature" ? "BAD_OPTION" : "BAD_COUNT";
   return NAMES[error.code] ?? error.code ?? "INTERNAL";
 }
+
+const validity = ({ reason }) => (reason ? { valid: 0, reason: codeOf(reason), text: reason.message } : { valid: 1 });
 
 const operations = {
   async time({ module, count }) {
@@ -89,10 +92,15 @@ const operations = {
     return { nanoseconds: times.sort((a, b) => a - b)[count >> 1] * 1000 };
   },
   checkIn: async () => void (await client.checkIn()),
-  valid() {
-    const { reason } = client;
-    return reason ? { valid: 0, reason: codeOf(reason), text: reason.message } : { valid: 1 };
+  valid: () => validity(client),
+  async feature({ module }) {
+    features[module] = [...(features[module] ?? []), await client.feature(module)];
   },
+  featureValid: ({ module }) => validity(features[module].slice(-1)[0]),
+  featureAdd: ({ module, count }) => features[module].slice(-1)[0].add(count),
+  closeFeature: ({ module }) => features[module].pop().close(),
+  end: () => client.close(),
+  exit: () => process.exit(0),
   start() { // the background work runs by itself once there was a check-in
     for (const kind of KINDS) client.on(kind, () => events.push(kind));
     client.getGrant().catch(() => undefined);

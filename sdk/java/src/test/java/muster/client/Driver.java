@@ -13,8 +13,10 @@ import java.lang.reflect.Proxy;
 import java.nio.file.Paths;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -42,6 +44,8 @@ public final class Driver {
   private final BlockingQueue<Event> events = new LinkedBlockingQueue<>();
   private final List<String> positions = new CopyOnWriteArrayList<>();
   private final AtomicInteger signals = new AtomicInteger();
+  /** The open features of each module; the newest comes first. */
+  private final Map<String, Deque<Feature>> features = new HashMap<>();
   private Client client;
   private CompletableFuture<Grant> waiting;
 
@@ -74,7 +78,7 @@ public final class Driver {
     switch (q.get("op")) {
       case "sdk":
         int version = name.equals("Android") ? 6 : 8; // an app has no home
-        return object("name", name, "processes", 0, "version", version, "datagrams", 1);
+        return object("name", name, "processes", 0, "version", version, "datagrams", 1, "features", 1);
       case "valid":
         return client.reason().map(why -> object("valid", 0, "reason", why.code().name(), "text", why.getMessage()))
             .orElse(object("valid", 1));
@@ -97,8 +101,27 @@ public final class Driver {
         return object("microseconds", (System.nanoTime() - began) / 1000);
       case "time":
         return object("nanoseconds", medianAdd(q.get("module"), number(q, "count")));
+      case "feature": case "featureValid": case "featureAdd": case "closeFeature":
+        return answerOfFeature(q, features.computeIfAbsent(q.get("module"), module -> new ArrayDeque<>()));
       default:
         return answerOfTerms(q);
+    }
+  }
+
+  private String answerOfFeature(Map<String, String> q, Deque<Feature> open) {
+    switch (q.get("op")) {
+      case "feature":
+        open.push(client.feature(q.get("module")));
+        return object();
+      case "featureAdd":
+        open.peek().add(number(q, "count"));
+        return object();
+      case "closeFeature":
+        open.pop().close();
+        return object();
+      default:
+        return open.peek().isValid() ? object("valid", 1)
+            : object("valid", 0, "reason", open.peek().reason().map(why -> why.code().name()).orElse(""));
     }
   }
 
@@ -118,6 +141,7 @@ public final class Driver {
       countSignal("INT");
     }
     Options options = options(q).waitForSeat(Duration.ofSeconds(number(q, "waitForSeat"))).portal(q.get("portal"));
+    options.keepSeat(q.containsKey("keepSeat"));
     client = Client.start(q.get("licenseKey"), q.get("vendorKey"), q.get("product"), options);
     client.addListener(events::add);
   }
@@ -223,6 +247,12 @@ public final class Driver {
         break;
       case "hold":
         client.adder(Duration.ofHours(1)).add(q.get("module"), number(q, "count"));
+        break;
+      case "end":
+        client.close();
+        break;
+      case "exit":
+        System.exit(0);
         break;
       case "throw":
         throw new IllegalStateException("the suite asks for an exception that nothing catches");
