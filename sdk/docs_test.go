@@ -12,16 +12,16 @@ import (
 
 // sources have the code of each language.
 var sources = map[string][]string{
-	"c":   {"c/examples/reader.c", "c/examples/travel.c"},
-	"cpp": {"c/examples/reader.cpp", "c/examples/camera.cpp", "c/examples/travel.cpp"},
+	"c":   {"c/examples/reader.c", "c/examples/travel.c", "c/examples/solver.c"},
+	"cpp": {"c/examples/reader.cpp", "c/examples/camera.cpp", "c/examples/travel.cpp", "c/examples/solver.cpp"},
 	"python": {"python/examples/reader.py", "python/examples/service.py", "python/examples/pool.py",
 		"python/examples/web.py", "python/examples/tasks.py", "python/examples/library.py",
-		"python/examples/api.py", "python/examples/camera.py", "python/examples/travel.py"},
+		"python/examples/api.py", "python/examples/camera.py", "python/examples/travel.py", "python/examples/solver.py"},
 	"java": {"java/src/test/java/example/Reader.java", "java/src/test/java/example/Camera.java",
-		"java/src/test/java/example/Workstation.java"},
+		"java/src/test/java/example/Workstation.java", "java/src/test/java/example/Solver.java"},
 	"kotlin": {"android/src/example/MainActivity.kt"},
 	"csharp": {"dotnet/examples/Reader.cs", "dotnet/examples/Camera.cs", "dotnet/examples/Service.cs",
-		"dotnet/examples/Travel.cs"},
+		"dotnet/examples/Travel.cs", "dotnet/examples/Solver.cs"},
 }
 
 var block = regexp.MustCompile("(?s)```(c|cpp|python|java|kotlin|csharp)\n(.*?)```")

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"muster/internal/testing/proof"
+	"muster/license"
 	"muster/sdk/testserver"
 )
 
@@ -54,6 +55,8 @@ func TestExamples(t *testing.T) {
 	run(t, examples, "g++", append(camera, flags...)...)
 	run(t, examples, "gcc", append(append(strict, "travel", sources+"/travel.c"), flags...)...)
 	run(t, examples, "g++", append(append(strict, "travel-cpp", "-std=c++17", sources+"/travel.cpp"), flags...)...)
+	run(t, examples, "gcc", append(append(strict, "solver", sources+"/solver.c"), flags...)...)
+	run(t, examples, "g++", append(append(strict, "solver-cpp", "-std=c++17", sources+"/solver.cpp"), flags...)...)
 	run(t, examples, "cmake", "-S", sources, "-B", "by-cmake", "-DCMAKE_PREFIX_PATH="+prefix)
 	run(t, examples, "cmake", "--build", "by-cmake")
 
@@ -86,4 +89,18 @@ func TestExamples(t *testing.T) {
 	}
 	travel(t, examples+"/travel")
 	travel(t, examples+"/travel-cpp")
+	solve(t, s, examples+"/solver", examples+"/solver-cpp")
+}
+
+// solve runs the programs of examples/solver, each as a new device that needs the whole token pool.
+func solve(t *testing.T, s *testserver.Server, programs ...string) {
+	pool := testserver.Item("pool", "Cad", "concurrent-instance", "10", license.Field{Name: "Tokens", Value: "none=2, CFD=8"})
+	t.Setenv("LICENSE_KEY", must(s.License(pool)).String())
+	t.Setenv("VENDOR_KEY", s.VendorKey)
+	for _, program := range programs {
+		t.Setenv("XDG_STATE_HOME", t.TempDir())
+		if out := run(t, ".", program); out != "solving" {
+			t.Errorf("%s said %q", program, out)
+		}
+	}
 }

@@ -41,6 +41,20 @@ namespace Muster.Tests
         }
 
         [Test]
+        public void FeaturesGiveTheirTokensBack()
+        {
+            var pool = server.Ask("item pool Cad concurrent-instance 12; Tokens: none=2, CFD=8");
+            using (var first = Client.Start(pool, server.VendorKey, "Cad", Cad("a")))
+            using (var second = Client.Start(pool, server.VendorKey, "Cad", Cad("b")))
+            {
+                var screen = new StringWriter();
+                Solver.Run(first, screen);
+                Assert.AreEqual("solving", screen.ToString().Trim());
+                using (var cfd = second.FeatureAsync("CFD").Result) Assert.IsTrue(cfd.IsValid);
+            }
+        }
+
+        [Test]
         public void Example()
         {
             Assert.AreEqual("cores: 16", RunExample(server.Ask("device cad " + RunExample("")[0]))[0]);

@@ -69,8 +69,22 @@ class JarIT {
     }
   }
 
+  /** Each device needs the whole pool. */
+  @Test
+  void theSolverGivesItsTokensBack(@TempDir Path home) throws Exception {
+    try (Server server = new Server()) {
+      String key = server.ask("item pool Cad concurrent-instance 10; Tokens: none=2, CFD=8");
+      assertEquals("solving\n", example("Solver", home.resolve("a"), key, server));
+      assertEquals("solving\n", example("Solver", home.resolve("b"), key, server));
+    }
+  }
+
   private static String workstation(Path home, String key, Server server) throws Exception {
-    ProcessBuilder program = new ProcessBuilder(JAVA, "-cp", CLASSES, "example.Workstation", key, server.vendorKey);
+    return example("Workstation", home, key, server);
+  }
+
+  private static String example(String name, Path home, String key, Server server) throws Exception {
+    ProcessBuilder program = new ProcessBuilder(JAVA, "-cp", CLASSES, "example." + name, key, server.vendorKey);
     program.redirectErrorStream(true).environment().put("XDG_STATE_HOME", home.toString());
     return new String(program.start().getInputStream().readAllBytes(), UTF_8);
   }

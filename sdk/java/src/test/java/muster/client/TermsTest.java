@@ -14,6 +14,7 @@ import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -29,6 +30,21 @@ class TermsTest extends WithServer {
 
   private String deviceLicense(String directory, int serial) {
     return server.ask("device cad " + Client.deviceCode("Cad", in(directory)) + " 5 720h " + serial);
+  }
+
+  @Test
+  void threadsShareAFeature() {
+    String key = server.ask("item pool Cad concurrent-instance 12; Tokens: none=2, CFD=8");
+    try (Client client = start(key, in("a")); Client other = start(key, in("b"))) {
+      assertTrue(IntStream.range(0, 40).parallel().allMatch(i -> solves(client)));
+      assertTrue(solves(other));
+    }
+  }
+
+  private static boolean solves(Client client) {
+    try (Feature outer = client.feature("CFD"); Feature inner = client.feature("CFD")) {
+      return outer.isValid() && inner.isValid();
+    }
   }
 
   @Test
