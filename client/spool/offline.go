@@ -40,6 +40,10 @@ func (o *Options) covered(state client.State) *license.Grant {
 	if state.Use.Validation != o.Use.Validation || state.Use.Instances < o.Use.Instances { // the server checks these
 		return nil
 	}
+	claimed := peek(state.Grant) // verifying the grant of each feature would take long
+	if slices.ContainsFunc(o.Use.Modules, func(module string) bool { return checkModule(claimed, module) != nil }) {
+		return nil
+	}
 	state.Use = &o.Use
 	c, err := client.New(o.clientOptions(state))
 	if err != nil || !c.Valid() {

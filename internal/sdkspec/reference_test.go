@@ -50,7 +50,7 @@ var options = map[string][]declarations{
 	"Python": {{pyFiles + "_client.py", `^def start\(.*?^\)`, `^    (\w+):`, ""}},
 	"TypeScript": {{
 		tsFiles + "*.ts", `^export interface (Use|(Start|App|Call|CheckIn)?Options)\s[^{]*\{\n.*?^}`,
-		`^  (\w+)\??:`, "use hosted mayMove ofOthers addressesOf releasesAtEnd startChild home",
+		`^  (\w+)\??:`, "use hosted mayMove ofOthers addressesOf releasesAtEnd startChild family home",
 	}},
 }
 

@@ -99,9 +99,9 @@ func (h home) launch(on computer, p project, more ...any) *device {
 	return d
 }
 
-// run is a short program that makes some calls.
+// run is a short program that makes some calls. It keeps its seat, so that the number of seats shows the devices.
 func (h home) run(on computer, p project, calls ...string) {
-	d := h.launch(on, p)
+	d := h.launch(on, p, "keepSeat", 1)
 	for _, call := range calls {
 		d.do(call)
 	}

@@ -19,7 +19,7 @@ import { parseLicenseKey } from "./licensekey.js";
 import { Link } from "./link.js";
 import type { Use } from "./messages.js";
 import { Patience } from "./patience.js";
-import type { Platform } from "./platform.js";
+import type { Platform, Turn } from "./platform.js";
 import { BRIEF_MS, SeatQueue } from "./queue.js";
 import { explain, isAway, isNoRoom, LIMIT_EXCEEDED, reasonOf } from "./reason.js";
 import { longPause, retryAtEnd, retryLimit, retryPause, retryStopped, Schedule } from "./schedule.js";
@@ -70,13 +70,18 @@ export interface Options {
   releasesAtEnd?: boolean;
   /** For the SDK itself: how a client of `start` gets the children of its features. */
   startChild?: StartChild;
+  /**
+   * For the SDK itself: the turns that a client takes with its children. They share one stream, and at the same time
+   * each would send the changes of all.
+   */
+  family?: Turn;
 }
 
 /** The options of a client that only sends what another user or device has left, or a program that is ending. */
 export const forOthers = ({ hosted, ...options }: Options): Options => ({
   ...options, licenseKey: hosted?.purchase.licenseKey ?? options.licenseKey,
   mayMove: options.mayMove || hosted !== undefined, ofOthers: true, onChange: undefined, onProblem: undefined,
-  releasesAtEnd: false, startChild: undefined,
+  releasesAtEnd: false, startChild: undefined, family: undefined,
 });
 
 const PAUSE_MS = 300; // without a further use, before usage gets its number
@@ -143,6 +148,7 @@ export class Client {
   readonly #subscribers = new Set<() => void>();
   readonly #onProblem: Options["onProblem"];
   readonly #features: Features | undefined;
+  readonly #family: Turn;
   readonly #releasesAtEnd: boolean;
   #problem: MusterError | undefined;
   #wanted = false; // there was a check-in: renew the grant
@@ -182,6 +188,7 @@ export class Client {
     if (options.onChange) this.subscribe(() => options.onChange?.(this));
     const { onProblem, startChild } = options;
     this.#features = startChild && new Features(startChild, this, this.#leaving.signal);
+    this.#family = options.family ?? ((work) => work());
     this.#releasesAtEnd = options.releasesAtEnd === true;
     this.#onProblem = onProblem && ((problem) => callSafely(() => onProblem(problem)));
   }
@@ -464,8 +471,8 @@ export class Client {
   }
 
   /** Goes by what another tab has changed. */
-  async refresh(): Promise<void> {
-    await this.#device.adopt(await this.#platform.store.load());
+  async refresh(state?: State): Promise<void> {
+    await this.#device.adopt(state ?? (await this.#platform.store.load()));
     this.#onChange();
   }
 
@@ -488,12 +495,11 @@ export class Client {
     clearTimeout(this.#pause);
     this.#events.close();
     this.#queue.leave();
-    const featuresClosed = this.#features?.close(wait);
     await this.#flush((adder) => adder.close());
     await this.#counter.idle();
     const hasWork = this.unsent > 0 || this.givesSeatBack;
-    if (this.#served && hasWork && (wait ?? LAST_SEND_MS) > 0) await this.#last(this.#served, wait);
-    await featuresClosed;
+    const sending = this.#served && hasWork && (wait ?? LAST_SEND_MS) > 0 ? this.#last(this.#served, wait) : undefined;
+    await Promise.all([sending, this.#features?.close(wait)]);
     await this.#device.keepTime(1000); // sending has just kept it
     await this.#served?.close();
     await this.#turn(() => this.#platform.store.close());
@@ -514,7 +520,8 @@ export class Client {
     this.#onProblem?.(keptForNextRun());
   }
 
-  #turn = <T>(work: () => Promise<T>): Promise<T> => this.#platform.turn(work, this.#leaving.signal);
+  #turn = <T>(work: () => Promise<T>): Promise<T> =>
+    this.#family(() => this.#platform.turn(work, this.#leaving.signal));
 
   /** Whether the background work should check in. It leaves that to a wait for a seat. */
   #isDue = (): boolean =>

@@ -6,7 +6,7 @@ import { equal } from "./bytes.js";
 import type { Uses } from "./counter.js";
 import { DAY_MS, nextStart } from "./days.js";
 import { isDiskFull, MusterError, refusal } from "./errors.js";
-import { type Grant, peek, proofName, verifyGrant } from "./grant.js";
+import { type Grant, mayPermit, peek, proofName, verifyGrant } from "./grant.js";
 import { Holder, type Setup } from "./holder.js";
 import type { Hosted } from "./hosted.js";
 import type { LicenseKey } from "./licensekey.js";
@@ -492,7 +492,7 @@ export class Device extends Holder {
       const [project, { validation, instances = 0 }] = JSON.parse(license.of) as [string, Use];
       const serves = (project === this.link.project || !this.#wasRefused(this.state))
         && validation === this.use.validation && instances >= (this.use.instances ?? 0); // the server checks these
-      const { grant } = serves ? await this.#verify(license) : {};
+      const { grant } = serves && mayPermit(license.grant, this.use.modules) ? await this.#verify(license) : {};
       if (grant && (grant.machine === 0n || this.hasMark(this.state.uuid, grant.machine))) return license;
     }
     return undefined;

@@ -3,6 +3,7 @@
 import { abandonLocks } from "./lock.js";
 import type { Options } from "./node.js";
 import { openOwn, sendOthersOf } from "./opening.js";
+import { inTurn } from "./platform.js";
 
 export interface Order {
   /** The URL of this module. */
@@ -16,9 +17,10 @@ export interface Order {
 
 export async function send({ clients, flags, stoppedAt }: Order): Promise<void> {
   abandonLocks(stoppedAt);
+  const families = new Map(clients.map(({ dir }) => [dir, inTurn()]));
   await Promise.allSettled(clients.map(async (options, i) => {
     let sent = true;
-    const own = { ...options, ofOthers: false };
+    const own = { ...options, ofOthers: false, family: families.get(options.dir) };
     const client = await openOwn({ ...own, onProblem: ({ code }) => (sent &&= code !== "unsent") });
     await client.close();
     await sendOthersOf(options);

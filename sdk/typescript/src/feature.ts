@@ -6,7 +6,7 @@ import { stoppable, unlessAborted } from "./abort.js";
 import type { Client } from "./client.js";
 import { noModule } from "./counter.js";
 import { closed, type MusterError } from "./errors.js";
-import { inTurn } from "./platform.js";
+import { inTurn, type Turn } from "./platform.js";
 import { TOO_MANY_FEATURES, TOO_MANY_FEATURES_REMEDY } from "./sentences.js";
 
 const CHILDREN_MAX = 64;
@@ -58,7 +58,7 @@ export class Feature {
 
 /** The child that all open features of one module share. Its starts and its ends take turns. */
 interface SharedChild {
-  turn: ReturnType<typeof inTurn>;
+  turn: Turn;
   client?: Client;
   users: number;
 }

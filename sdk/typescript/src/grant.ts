@@ -253,11 +253,11 @@ async function openGrant(signed: Uint8Array, server: Identity): Promise<Leaf> {
 export function peek(signed: Uint8Array): GrantSummary {
   try {
     const r = new Reader(signed);
-    const { revision, flags, activeUntil: end, machine, chargeWay: way } = readLeaf(r.bytes(r.u16()));
+    const { revision, flags, activeUntil: end, machine, chargeWay: way, modules } = readLeaf(r.bytes(r.u16()));
     const [activeUntil, chargeWay] = [end * 1000, CHARGE_WAYS[way - 1]];
-    return { revision, activeUntil, borrowedUntil: flags & BORROWED ? activeUntil : 0, machine, chargeWay };
+    return { revision, activeUntil, borrowedUntil: flags & BORROWED ? activeUntil : 0, machine, chargeWay, modules };
   } catch {
-    return { revision: 0, activeUntil: 0, borrowedUntil: 0, machine: 0n };
+    return { revision: 0, activeUntil: 0, borrowedUntil: 0, machine: 0n, modules: [] };
   }
 }
 
@@ -268,6 +268,13 @@ interface GrantSummary {
   borrowedUntil: number;
   machine: bigint;
   chargeWay?: ChargeWay;
+  modules: { name: string }[];
+}
+
+/** Whether a grant claims to permit some modules. This is far cheaper than verifying it. */
+export function mayPermit(signed: Uint8Array, wanted: string[] = []): boolean {
+  const { modules } = peek(signed);
+  return modules.length === 0 || wanted.every((module) => modules.some(({ name }) => name === module));
 }
 
 function readLeaf(bytes: Uint8Array) {

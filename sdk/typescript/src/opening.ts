@@ -46,7 +46,7 @@ export async function openOwn(options: Options): Promise<Client> {
 type Choice = { former?: Bytes; first?: Bytes } & Pick<Platform, "user" | "sendOthers" | "twins" | "board">;
 
 async function openDevice(options: CommonOptions, dir: string, { former, first, ...more }: Choice): Promise<Client> {
-  const [store, board] = [await openFolder(dir, former, first), fileBoard(dir)];
+  const [store, board] = [await openFolder(dir, former, first, options.family), fileBoard(dir)];
   try {
     if (!former) await adoptLeftovers(dir, store).catch(() => undefined); // on a full disk, they wait
     const client = await Client.start(options, {
@@ -55,7 +55,7 @@ async function openDevice(options: CommonOptions, dir: string, { former, first, 
     });
     for (const problem of takeDamage(dir)) callSafely(() => options.onProblem?.(problem));
     store.watch({
-      changed: () => void client.refresh().catch(() => undefined), // such as a seat that another process borrows
+      changed: (state) => void client.refresh(state).catch(() => undefined), // such as a seat that another process borrows
       replaced: () => void board.showAgain().catch(() => undefined),
       restored: (problem) => callSafely(() => options.onProblem?.(problem)),
     });

@@ -77,8 +77,10 @@ export class MemoryStore implements Store {
   async close(): Promise<void> {}
 }
 
+export type Turn = <T>(work: () => Promise<T>) => Promise<T>;
+
 /** Runs work one after the other, whatever becomes of each. */
-export function inTurn(): <T>(work: () => Promise<T>) => Promise<T> {
+export function inTurn(): Turn {
   let last: Promise<unknown> = Promise.resolve();
   return (work) => {
     const mine = last.then(work, work);

@@ -7,6 +7,7 @@ import { MusterError } from "./errors.js";
 import type { StartChild } from "./feature.js";
 import { NO_ROOM } from "./hosted.js";
 import type { Use } from "./messages.js";
+import { inTurn } from "./platform.js";
 import { findLicense, type Shelf } from "./purchase.js";
 import { lastDay } from "./reason.js";
 import { IN_GRACE, KEPT_KEY_FAILS, KEPT_KEY_FAILS_REMEDY } from "./sentences.js";
@@ -50,6 +51,7 @@ export async function startWith<Located extends Options>(
   product: string,
   { portal, signal, waitForSeat, onPosition, ...options }: StartOptions,
   choose = (common: Options, attempt: Attempt<Located>) => attempt(common as Located),
+  family = inTurn(),
 ): Promise<Client> {
   const { label, namedUser, onChange, fetch, onProblem, keepSeat, ...use } = options;
   throwIfAborted(signal);
@@ -62,7 +64,7 @@ export async function startWith<Located extends Options>(
     startWith(open, shelf, hosted ? "" : licenseKey, vendorKey, product, {
       ...options, modules: [module], portal: hosted && portal, signal: childSignal, waitForSeat, onPosition,
       onChange: undefined, onProblem: report,
-    }, choose);
+    }, choose, family);
   let opened = false; // a failure before that says nothing about the entered text
   const attempt: Attempt<Located> = async (located) => {
     const client = await open(located);
@@ -74,7 +76,7 @@ export async function startWith<Located extends Options>(
   try {
     const client = await choose({
       licenseKey, vendorKey, use: { product, ...use }, label, onChange, fetch,
-      onProblem: report, hosted, namedUser, releasesAtEnd: !keepSeat, startChild,
+      onProblem: report, hosted, namedUser, releasesAtEnd: !keepSeat, startChild, family,
     }, attempt);
     if (!hosted) await keeper?.writeEntry(licenseKey);
     if (!onProblem) warnOfGrace(client);

@@ -15,6 +15,7 @@ import muster.client.internal.store.TimeNotes;
 import muster.client.internal.store.Times;
 import muster.client.internal.wire.Bytes;
 import muster.client.internal.wire.DeviceLicense;
+import muster.client.internal.wire.GrantSummary;
 import muster.client.internal.wire.Line;
 import muster.client.internal.wire.Malformed;
 import muster.client.internal.wire.Proof;
@@ -220,6 +221,8 @@ class Device {
   private synchronized boolean covers(License license, Use asked) {
     if (!asked.validation.equals(setup.use.validation) || asked.instances < setup.use.instances) {
       return false; // the server checks these
+    } else if (!new GrantSummary(license.grant).mayPermit(setup.use.modules)) {
+      return false;
     }
     try {
       VerifiedGrant other = new VerifiedGrant(license.grant, new Proof(license.proof, setup.vendor), uuid, setup.use);
