@@ -25,7 +25,7 @@ func (s *Spool) HoldsShortSeat() bool {
 func (s *Spool) End(ctx context.Context) error {
 	sent := s.Finish(ctx)
 	ofFeatures := s.features.endEach(func(child *Spool) error { return child.End(ctx) })
-	if sent == nil && s.givesSeatBack() {
+	if (sent == nil || refused(sent)) && s.givesSeatBack() {
 		s.releaseAtEnd(ctx)
 	}
 	return cmp.Or(sent, ofFeatures)

@@ -47,8 +47,8 @@ type sharedChild struct {
 	users     int
 }
 
-// Feature takes the seat or the tokens of a module, until the feature or the spool is closed [MOD-2]. It asks as [Start]
-// did, with the same options; the given ones change them for this call. The end of ctx ends a wait for a seat.
+// Feature takes the seat or the tokens of a module, until the feature or the spool is closed [MOD-2]. It asks with
+// the options of [Start], which the given ones change for this call. The end of ctx ends a wait for a seat.
 //
 //	cfd, err := app.Feature(ctx, "CFD")
 //	if err != nil { … }
@@ -106,7 +106,8 @@ func (f *Feature) Add(count uint32) error {
 	return f.spool.Add(f.module, count)
 }
 
-// Close ends the feature. The last one of its module gives the seat back, as [App.Close] does. Further calls do nothing.
+// Close ends the feature. The last one of its module gives the seat back, as [App.Close] does.
+// Further calls do nothing.
 func (f *Feature) Close() error {
 	if f.closed.Swap(true) || f.child == nil {
 		return nil

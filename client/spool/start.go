@@ -213,8 +213,8 @@ func (s *Spool) getGrant(o *StartOptions) error {
 }
 
 // Close ends the background work, sends what waits for at most 5 seconds, and closes the spool and its features
-// [SDK-7]. The device's last program also gives floating and server seats back, unless they are borrowed, or the options
-// have KeepSeat, a UUID or a User [APP-11].
+// [SDK-7]. The device's last program also gives floating and server seats back, unless they are borrowed, or the
+// options have KeepSeat, a UUID or a User [APP-11].
 //
 // If a run has waited in vain less than a slot ago, a server has only a moment for its first answer [APP-4].
 // Usage that was not sent stays on disk for the next run: Close then returns [ErrUnsent]. Problem gets the

@@ -28,7 +28,7 @@ const (
 	pyFiles   = "sdk/python/src/muster/"
 	tsFiles   = "sdk/typescript/src/"
 
-	cppMethod  = `^  \w[^(=\n]* (\w+)\(`
+	cppMethod  = `^  (?:\[\[nodiscard\]\] )?\w[^(=\n]* (\w+)\(`
 	csMember   = `^        public (?:[^(={\n]* )?(\w+)(?:\(| =>| \{|$)`
 	goField    = `^\t([A-Z]\w*) `
 	javaMethod = `^  public [^(\n]* (\w+)\(`

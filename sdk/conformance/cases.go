@@ -108,6 +108,8 @@ var cases = []namedCase{
 	{"modules: wrong features, and one without a server", withFeatures(wrongFeatures)},
 	{"modules: a feature waits for its seat", drawnUUID(featureWaits)},
 	{"modules: features of a token pool", drawnUUID(featuresOfPool)},
+	{"modules: a feature of a borrowed module", withFeatures(borrowedFeature)},
+	{"modules: a feature under an activation code", withFeatures(fifth(featureWithCode))},
 	{"modules: 64 features", drawnUUID(manyFeatures)},
 	{poolCase, fourth(startsOfPool)},
 	{"activation code: a pasted email, and a restart without the portal", fifth(pastedMail)},

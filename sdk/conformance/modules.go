@@ -7,8 +7,10 @@ import (
 	"strings"
 	"time"
 
+	"muster/activation/signer"
 	"muster/internal/sdkspec/sentences"
 	"muster/license"
+	"muster/license/issue"
 	"muster/sdk/testserver"
 )
 
@@ -163,6 +165,34 @@ func featuresOfPool(w *world) {
 	d.do("end")
 	w.taken("pool", 10)
 	other.holds("CFD")
+}
+
+// borrowedFeature: a feature uses the loan of an earlier start, also offline, and leaves it as it is. [APP-11]
+func borrowedFeature(w *world) {
+	options := w.tokenPool("20", "none=2, CFD=8")
+	d := w.launched("d", append(slices.Clip(options), "modules", "CFD")...)
+	d.do("borrow", "until", time.Now().Add(week).Unix())
+	d.do("end")
+	d.do("launch", "modules", "")
+	for _, offline := range []bool{false, true} {
+		w.network.set(0, offline)
+		d.opens("CFD")
+		d.holds("CFD")
+		d.closes("CFD")
+		w.taken("pool", 10)
+	}
+}
+
+// featureWithCode: a feature finds the activation code that the start has kept, and its refusal is for the buyer.
+func featureWithCode(s *shop) {
+	sold, err := s.Sell(issue.Perpetual, "maria@example.org", signer.Terms{"Quota": "1", "Modules": "none, CFD"})
+	must(err)
+	d := s.launched("d", sold.Code)
+	d.refusedSaying("NOTHING_FITS", sentences.BuyerNoModules, "feature", "module", "Unsold")
+	d.reason("")
+	d.do("release") // so that the feature needs a grant of its own
+	d.opens("CFD")
+	d.holds("CFD")
 }
 
 // manyFeatures: 64 keep their grants, the next one is refused, and all come back. [MOD-2]

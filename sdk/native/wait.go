@@ -9,8 +9,8 @@ import (
 	"muster/internal/sdkspec/timing"
 )
 
-// Wait is a check-in, a start or a feature that waits for a seat in the background [WAIT-1]. The host asks for its progress, so
-// the library never calls code of the host.
+// Wait is a check-in, a start or a feature that waits for a seat in the background [WAIT-1]. The host asks for its
+// progress, so the library never calls code of the host.
 type Wait struct {
 	cancel    context.CancelFunc
 	positions chan int

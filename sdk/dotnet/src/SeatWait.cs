@@ -10,7 +10,7 @@ namespace Muster
     {
         private const long StepMilliseconds = 100;
 
-        /// <summary>Returns when the seat is granted, with a start's client or a feature. An exception ends it.</summary>
+        /// <summary>Returns a start's client or a feature, once the seat is granted. An exception ends it.</summary>
         internal static IntPtr Follow(IntPtr wait, Action<int> onPosition, CancellationToken cancellation)
         {
             try

@@ -55,7 +55,7 @@ async function openDevice(options: CommonOptions, dir: string, { former, first, 
     });
     for (const problem of takeDamage(dir)) callSafely(() => options.onProblem?.(problem));
     store.watch({
-      changed: (state) => void client.refresh(state).catch(() => undefined), // such as a seat that another process borrows
+      changed: (state) => void client.refresh(state).catch(() => undefined), // as when another process borrows
       replaced: () => void board.showAgain().catch(() => undefined),
       restored: (problem) => callSafely(() => options.onProblem?.(problem)),
     });

@@ -178,7 +178,7 @@ public final class Session {
     briefly(Timing.LAST_SEND_MILLIS, this::end);
   }
 
-  /** Sends at the end of a program, and gives the seat back where the rule says so. */
+  /** Sends at the end of a program, and releases if {@link #givesSeatBack} is true. */
   public void end(Call call) {
     if (givesSeatBack()) {
       finalGrant = standing().grant;
