@@ -21,7 +21,7 @@ type holding struct {
 // otherwise fill a token pool with their own seats, and wait for each other forever.
 func (f *search) findAll(ctx context.Context, modules []string) (*holding, error) {
 	order := slices.Insert(slices.Clone(modules), 0, noModule)
-	for {
+	for pause := timing.QueueRetry; ; pause = min(2*pause, timing.RetryMax) {
 		h := &holding{}
 		missing, err := f.findInOrder(ctx, h, order)
 		if err == nil {
@@ -33,7 +33,8 @@ func (f *search) findAll(ctx context.Context, modules []string) (*holding, error
 			return nil, err
 		}
 		order = slices.Concat(order[missing:], order[:missing])
-		if !sleep(ctx, min(rand.N(timing.QueueRetry), f.left())) { // two jobs must not refuse each other again
+		// Waiters keep the free seats from each other's further requests, so the queue has to get shorter.
+		if !sleep(ctx, min(rand.N(pause), f.left())) {
 			return nil, ctx.Err()
 		}
 	}

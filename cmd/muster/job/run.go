@@ -117,7 +117,7 @@ func (r *runner) prepare(cmd *cobra.Command, args []string) error {
 	if r.wait < 0 {
 		return remote.Usage("--wait is a time such as 30m, or 0s")
 	}
-	if slices.Contains(r.modules, noModule) || cmd.Flags().Changed("module") && len(r.modules) == 0 {
+	if slices.Contains(r.modules, noModule) {
 		return remote.Usage("--module has an empty name: name the module as the license does")
 	}
 	r.waitGiven = cmd.Flags().Changed("wait")

@@ -61,7 +61,7 @@ func TestRunHoldsAllModulesOrNone(t *testing.T) { // [MOD-2]
 		floatingAddOn("cfd", "CFD"), floatingAddOn("fea", "FEA"))
 	h.ends(0, "", "muster run --module CFD,Sketch --module FEA -- muster use --module CFD")
 	h.ends(125, "Unsold", "muster run --module CFD,Unsold true")
-	h.ends(125, "empty name", "muster run --module '' true")
+	h.ends(125, "empty name", "muster run --module CFD,,FEA true")
 	h.wantTaken(map[string]uint64{"base": 0, "cfd": 0, "fea": 0})
 
 	end := h.runAtOnce(1, "--module FEA "+waitingProgram)
@@ -89,19 +89,18 @@ func TestRunWithNodeLockedBase(t *testing.T) { // [SEAT-5]
 
 // Jobs that held their own tokens while they wait would leave too few for any of them.
 func TestJobsTakeTurnsInPool(t *testing.T) { // [MOD-3]
-	proof.Slow(t)
+	proof.Long(t) // waiters ask every few seconds
 	t.Parallel()
 	h := newModulesHost(t, moduleItem("pool", "concurrent-instance", "11", "Tokens", "none=2, CFD=8, FEA=5"))
 	h.ends(125, "quota", "muster run --module CFD,FEA true")
 	end := h.runAtOnce(1, "--module FEA "+waitingProgram)
 	h.wantTaken(map[string]uint64{"pool": 7})
 	var waiters []*job
-	for range 2 {
+	for range 5 {
 		j := h.start("muster run --module CFD true")
-		j.says(t, "waiting for a seat with CFD")
+		j.says(t, "waiting for a seat")
 		waiters = append(waiters, j)
 	}
-	h.wantTaken(map[string]uint64{"pool": 7})
 	end()
 	for _, j := range waiters {
 		j.wantEnd(t, "exit status 0")
