@@ -4,9 +4,9 @@ import asyncio
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
+from test_examples import run
 
 import muster
-from test_examples import run
 
 
 @pytest.fixture
