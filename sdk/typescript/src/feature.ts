@@ -113,10 +113,14 @@ export class Features {
     await client?.close();
   }
 
-  /** Ends all starts, and closes all children at once, so that a missing server delays the end only once. */
+  /** Ends all starts, and closes the children. Each gets the whole time, until one could not finish. */
   async close(wait?: number): Promise<void> {
     for (const start of this.#starts) start.abort();
-    const closeChild = (shared: SharedChild): Promise<void> => shared.turn(async () => shared.client?.close(wait));
-    await Promise.allSettled([...this.#byModule.values()].map(closeChild));
+    let time = wait;
+    for (const shared of this.#byModule.values()) {
+      await shared.turn(async () => shared.client?.close(time)).catch(() => undefined);
+      const { client } = shared;
+      if (client && (client.givesSeatBack || client.unsent > 0)) time = 0; // a missing server delays the end only once
+    }
   }
 }
