@@ -178,6 +178,38 @@ func TestWaiterKeepsItsPlaceWhileItsBaseIsRenewed(t *testing.T) { // [WAIT-1] [M
 	b.wantTokens("10 map[CFD:8 FEA:0 none:2]")
 }
 
+func TestServedWaiterKeepsItsTurnForFurtherModules(t *testing.T) { // [WAIT-1] [MOD-3]
+	b := newBed(t)
+	p := b.imported("1", tokenPool("Quota", "15"))
+	holder, first, second := b.device(p), b.device(p), b.device(p)
+	holder.granted(wantModules("CFD"))
+	waits := wantModules("CFD")
+	waits.Wait = 600
+	first.checkIn(waits)
+	second.checkIn(waits)
+	holder.release()
+	first.granted(waits)
+	first.start(wantModules())
+
+	b.tick(placeSeconds * time.Second / 2)
+	second.checkIn(waits)
+	b.tick(placeSeconds * time.Second / 2)
+	first.in(p).refused(wantModules("FEA"), protocol.LimitExceeded) // its turn is over, and the 5 tokens are kept
+}
+
+func TestBaseWith64AddOns(t *testing.T) { // [MOD-2]
+	b := newBed(t)
+	items := [][]string{{"ChargeWay", "server", "Modules", "none"}}
+	for n := range 64 {
+		items = append(items, []string{"ChargeWay", "server", "Modules", fmt.Sprint("M", n), "DependsOn", "i1"})
+	}
+	d := b.device(b.imported("1", items...))
+	d.granted(wantModules())
+	for n := range 64 {
+		d.granted(wantModules(fmt.Sprint("M", n)))
+	}
+}
+
 func TestCapCountsTokens(t *testing.T) { // [PRJ-7] [MOD-3]
 	b := newBed(t)
 	p := b.imported("1", tokenPool())

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto/hmac"
 	"crypto/sha256"
+	"maps"
 	"slices"
 
 	"muster/engine/catalog"
@@ -66,6 +67,10 @@ type queue struct {
 	keptFor map[uint32]uint64 // the kept seats by project
 
 	ending map[[16]byte]uint32 // number of idle seats that will not be renewed, by holder
+
+	// served has the unix seconds at which waiters of a token pool got their modules lately. Their further modules keep
+	// that turn. Otherwise the next waiter would keep the tokens from them, and jobs would refuse each other forever.
+	served map[[16]byte]int64
 }
 
 // empty is true from the leaving of the last waiter until the next sweep.
@@ -111,7 +116,8 @@ func (s *queues) of(item uint32) *queue {
 func (s *queues) open(item uint32) *queue {
 	i, ok := s.search(item)
 	if !ok {
-		s.list = slices.Insert(s.list, i, &queue{item: item, byUUID: map[[16]byte]*waiter{}, keptFor: map[uint32]uint64{}})
+		s.list = slices.Insert(s.list, i, &queue{item: item, byUUID: map[[16]byte]*waiter{}, keptFor: map[uint32]uint64{},
+			served: map[[16]byte]int64{}})
 	}
 	return s.list[i]
 }
@@ -183,6 +189,7 @@ func (s *queues) sweep(gaveUp func(q *queue, dropped []*waiter, missing uint64))
 	}
 	s.sweptAt = s.now
 	for _, q := range s.list {
+		maps.DeleteFunc(q.served, func(_ [16]byte, at int64) bool { return s.now >= at+placeSeconds })
 		if dropped, missing := s.dropExpired(q); len(dropped) > 0 || missing > 0 {
 			gaveUp(q, dropped, missing)
 		}

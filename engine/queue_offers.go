@@ -23,7 +23,7 @@ func (c *Core) mayPass(p *catalog.Project, item *catalog.Item, d *Decision, n *n
 		return true
 	}
 	needed := n.lacking()
-	if needed == 0 {
+	if _, keepsTurn := q.served[d.Request.UUID]; needed == 0 || keepsTurn && n.own != nil {
 		return true
 	}
 	c.offerSeats()

@@ -107,6 +107,9 @@ func (c *Core) dequeue(d *Decision, m *match) {
 	case w.wantsMoreThan(d.Request.CheckIn, m):
 		w.holdsSeat = true
 	default:
+		if q := c.queues.of(m.item.Ordinal); q != nil && m.item.IsTokenPool() {
+			q.served[w.uuid] = c.now
+		}
 		c.takeOffer(w, d.Project, m.item)
 		c.countWaited(w, m.item.Ordinal, c.now)
 		for len(w.queues) > 0 {

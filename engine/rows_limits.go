@@ -19,10 +19,10 @@ const (
 	// What a retired stream had counted is kept, so that its application, should
 	// it come back, learns it. Beyond the bound the oldest one is forgotten.
 	StreamRowsMax = 32
-	// SeatsMax bounds the places of one client UUID, one for each item and project.
+	// SeatsMax bounds the places of one client UUID, one for each item and project. A base with 64 add-ons fits [MOD-2].
 	// Those that ended more than 30 days ago make room; a check-in that would need
 	// one more is answered busy.
-	SeatsMax = 64
+	SeatsMax = 1 + 42*seatsPerRow
 	// HoldsMax bounds the modules of token pools and the numbers of instances for which one client UUID has grants. A
 	// check-in that would need one more is answered busy.
 	HoldsMax = 256

@@ -28,6 +28,7 @@ type device struct {
 	programs         []*program
 	borrowers        map[string]bool // the modules that have ever borrowed
 	resends          bool
+	wasOffline       bool // so its programs may not wait for the server at their end [APP-4]
 }
 
 func (d *device) forgetLoans() {
@@ -113,6 +114,7 @@ func (w *world) options(p *program) spool.Option {
 			w.book.Lock()
 			defer w.book.Unlock()
 			if p.offline {
+				p.wasOffline = true
 				return nil, client.ErrNoAnswer
 			}
 			if r.UserMachine != 0 { // the SDK sees the test's machine
@@ -277,12 +279,25 @@ func (w *world) stop(args []string) bool {
 	p := w.program(args[0], args[1])
 	before := w.lastingSeats(p.device)
 	p.reported, p.answer = false, protocol.Answer{}
+	w.askPrograms()
+	g := p.grant
 	p.stop()
+	if g != nil && w.mustGiveBack(p, g) {
+		w.item(g.ItemID).noteRelease(p, g)
+	}
 	sentMore := p.reported || p.answer.Kind != 0 // what waited in its directory
 	if after := w.lastingSeats(p.device); !sentMore && !slices.Equal(before, after) {
 		w.breach("[APP-11] a normal end changes no loan, device seat or FreeCap", "%v changed %v to %v", p, before, after)
 	}
 	return true
+}
+
+// mustGiveBack says whether the normal end of a program has to release its grant [APP-11].
+func (w *world) mustGiveBack(p *program, g *license.Grant) bool {
+	it := w.item(g.ItemID)
+	lent := it.seats[p.device] != nil && it.seats[p.device].lent.After(time.Now())
+	inContact := !p.offline && !p.blocked && !p.wasOffline
+	return it.is(floating) && !lent && inContact && !p.isUser() && w.permits(it, p.use)
 }
 
 func (p *program) stop() {

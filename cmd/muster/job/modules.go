@@ -33,7 +33,7 @@ func (f *search) findAll(ctx context.Context, modules []string) (*holding, error
 			return nil, err
 		}
 		order = slices.Concat(order[missing:], order[:missing])
-		// Waiters keep the free seats from each other's further requests, so the queue has to get shorter.
+		// Two jobs that wait for different items could otherwise keep each other's seats, again and again.
 		if !sleep(ctx, min(rand.N(pause), f.left())) {
 			return nil, ctx.Err()
 		}

@@ -151,6 +151,7 @@ var arrows = map[string][]string{
 	"examples/desktop":         {"client/deviceqr"},
 	"examples/function":        {},
 	"examples/runner":          {},
+	"examples/solver":          {},
 	"examples/scanner":         {"client", "client/spool", "license"},
 	"sdk":                      {},
 	"sdk/c":                    {},
