@@ -92,7 +92,7 @@ func (r *reader) follow(name, text string) {
 		block = strings.ReplaceAll(block, "\\\n", "") // a command that goes on in the next line
 		for _, step := range strings.Split("\n"+block, "\n$ ")[1:] {
 			command, want, _ := strings.Cut(step, "\n")
-			if question, rest, asks := strings.Cut(want, "\nTrust this vendor and continue? [y/N] y\n"); asks {
+			if question, rest, asks := strings.Cut(want, "\nTrust this vendor and continue? [y/N] y"); asks {
 				command, want = r.trusting(command, question), rest
 			}
 			if strings.Contains(want, "/c/") { // a refusal, with the buyer's page
