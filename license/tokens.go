@@ -33,19 +33,21 @@ func parseModuleCost(s string) (ModuleCost, error) {
 	return ModuleCost{strings.TrimSpace(module), uint16(n)}, nil
 }
 
+// These questions are asked at each check-in, so they take a pointer: an Item is large.
+
 // IsTokenPool reports whether the item's quota counts tokens [MOD-3].
-func (it Item) IsTokenPool() bool { return len(it.Tokens) > 0 }
+func (it *Item) IsTokenPool() bool { return len(it.Tokens) > 0 }
 
 // TakesSeats reports whether a device holds a seat of the item, and stays on it.
-func (it Item) TakesSeats() bool { return it.ChargeWay.countsDevices() || it.ChargeWay.Leased() }
+func (it *Item) TakesSeats() bool { return it.ChargeWay.countsDevices() || it.ChargeWay.Leased() }
 
 // IsAddOn reports whether the item sells modules for a base item. One that lists NoModule includes the base [MOD-1].
-func (it Item) IsAddOn() bool {
+func (it *Item) IsAddOn() bool {
 	return it.DependsOn != "" && it.TakesSeats() && len(it.Modules) > 0 && !it.NamesBase()
 }
 
 // NamesBase reports whether the item lists NoModule.
-func (it Item) NamesBase() bool { return slices.Contains(it.Modules, NoModule) }
+func (it *Item) NamesBase() bool { return slices.Contains(it.Modules, NoModule) }
 
 // NamedModules returns the item's modules without NoModule.
 func (it Item) NamedModules() []string {
