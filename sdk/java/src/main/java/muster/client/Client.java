@@ -90,15 +90,17 @@ public final class Client implements AutoCloseable {
 
   /** Licenses an application in one call, with options. Their license key, vendor key and product are not read. */
   public static Client start(String licenseKey, String vendorKey, String product, Options options) {
-    return start(licenseKey, vendorKey, product, options, new Problems(!options.quiet));
+    return start(licenseKey, vendorKey, product, options, new Problems(!options.quiet), start -> { });
   }
 
-  private static Client start(String licenseKey, String vendorKey, String product, Options options, Problems problems) {
+  private static Client start(String licenseKey, String vendorKey, String product, Options options, Problems problems,
+      Consumer<Start> onBegin) {
     long wait = millis(options.startTimeout);
     Call whole = new Call(wait, wait);
     Entered entered = options.entered(licenseKey, vendorKey, product, whole);
     Setup setup = options.toStart(entered, vendorKey, product);
     Start start = new Start(setup, entered, problems, options.waitForSeat, options.onPosition);
+    onBegin.accept(start);
     Client client = new Client(start.run(wait, whole), problems);
     if (!client.session.damage().isEmpty()) {
       client.problems.accept(new MusterException(Code.DISK_FAILED, client.session.damage(), "check the disk", ""));
@@ -109,7 +111,7 @@ public final class Client implements AutoCloseable {
     boolean hosted = entered.hosted() != null; // the start has kept the activation code
     String key = hosted ? "" : entered.licenseKey();
     client.features = new Features(
-        module -> start(key, vendorKey, product, kept.forFeature(module, hosted), problems));
+        (module, begun) -> start(key, vendorKey, product, kept.forFeature(module, hosted), problems, begun));
     client.start();
     client.finishAtShutdown();
     return client;
@@ -216,9 +218,9 @@ public final class Client implements AutoCloseable {
    * }
    * }</pre>
    *
-   * <p>It asks with the options of the start, and so may wait for a seat; interrupting the thread ends that wait.
-   * Features of one module share one seat. A module that this client's own grant has needs no further seat, and a
-   * client holds up to 64 others.
+   * <p>It asks with the options of the start, and so may wait for a seat; closing this client or interrupting the
+   * thread ends that wait. Features of one module share one seat. A module that this client's own grant has needs no
+   * further seat, and a client holds up to 64 others.
    */
   public Feature feature(String module) {
     if (features == null) {

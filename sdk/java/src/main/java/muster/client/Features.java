@@ -7,22 +7,23 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import muster.client.internal.Faults;
 import muster.client.internal.Sentences;
+import muster.client.internal.Start;
 
 /** The children of a client. A child is a start with the parent's options and one module [MOD-2]. */
 final class Features {
   private static final int CHILDREN_MAX = 64;
 
-  private final Function<String, Client> starter;
+  private final BiFunction<String, Consumer<Start>, Client> starter;
   private final Map<String, SharedChild> byModule = new ConcurrentHashMap<>();
   private final Semaphore room = new Semaphore(CHILDREN_MAX);
   private volatile boolean closed;
 
-  /** The function starts the child for a module. */
-  Features(Function<String, Client> starter) {
+  /** The function starts the child for a module, and hands over that start before it runs. */
+  Features(BiFunction<String, Consumer<Start>, Client> starter) {
     this.starter = starter;
   }
 
@@ -35,6 +36,7 @@ final class Features {
     closed = true;
     List<CompletableFuture<Void>> closing = new ArrayList<>();
     for (SharedChild shared : byModule.values()) {
+      shared.cancelIfClosed();
       Client child = shared.client;
       if (child != null) {
         closing.add(CompletableFuture.runAsync(() -> closer.accept(child), Features::onOwnThread));
@@ -58,6 +60,8 @@ final class Features {
     private final ReentrantLock lock = new ReentrantLock();
     /** Null while no feature is open. */
     private volatile Client client;
+    /** Null unless the child is starting. */
+    private volatile Start starting;
     private int users;
 
     SharedChild(String module) {
@@ -94,10 +98,22 @@ final class Features {
         throw new MusterException(Code.BAD_OPTION, text, Sentences.TOO_MANY_FEATURES_REMEDY, "");
       }
       try {
-        client = starter.apply(module);
+        client = starter.apply(module, begun -> {
+          starting = begun;
+          cancelIfClosed();
+        });
       } catch (RuntimeException e) {
         room.release();
         throw e;
+      } finally {
+        starting = null;
+      }
+    }
+
+    void cancelIfClosed() {
+      Start start = starting;
+      if (closed && start != null) {
+        start.cancel();
       }
     }
 

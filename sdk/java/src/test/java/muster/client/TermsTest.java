@@ -14,6 +14,7 @@ import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -38,6 +39,17 @@ class TermsTest extends WithServer {
     try (Client client = start(key, in("a")); Client other = start(key, in("b"))) {
       assertTrue(IntStream.range(0, 40).parallel().allMatch(i -> solves(client)));
       assertTrue(solves(other));
+    }
+  }
+
+  @Test
+  void closingTheClientEndsTheWaitOfAFeature() {
+    String key = server.ask("item pool Cad concurrent-instance 12; Tokens: none=2, CFD=8");
+    AtomicReference<Client> waiter = new AtomicReference<>();
+    try (Client holder = start(key, in("a")); Feature held = holder.feature("CFD")) {
+      waiter.set(start(key, in("b").waitForSeat(Duration.ofSeconds(20), position -> waiter.get().close())));
+      refused(Code.CLOSED, () -> waiter.get().feature("CFD"));
+      assertTrue(held.isValid());
     }
   }
 

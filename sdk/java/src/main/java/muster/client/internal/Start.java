@@ -14,6 +14,8 @@ public final class Start {
   private final Duration waitForSeat;
   private final IntConsumer onPosition;
   private boolean opened;
+  private boolean canceled;
+  private Waiter waiting;
 
   public Start(Setup setup, Entered entered, Consumer<MusterException> problems, Duration waitForSeat,
       IntConsumer onPosition) {
@@ -37,6 +39,22 @@ public final class Start {
       entered.keep(e, problems);
       throw entered.explain(e);
     }
+  }
+
+  /** Ends a wait for a seat, also one that has not begun yet. */
+  public synchronized void cancel() {
+    canceled = true;
+    if (waiting != null) {
+      waiting.cancel();
+    }
+  }
+
+  private synchronized Waiter newWaiter(Session session) {
+    waiting = new Waiter(session, waitForSeat, onPosition, problems);
+    if (canceled) {
+      waiting.cancel();
+    }
+    return waiting;
   }
 
   private Session open(long millis, Call whole) {
@@ -71,7 +89,7 @@ public final class Start {
       session.waitForLostSeats();
     }
     Standing standing = session.standing();
-    Waiter waiter = new Waiter(session, waitForSeat, onPosition, problems);
+    Waiter waiter = newWaiter(session);
     if (standing.valid() && standing.now < session.renewAt(standing)) {
       return;
     }
