@@ -35,7 +35,10 @@ func (list HeldModules) String() string {
 	}
 	parts, sum := make([]string, len(list)), 0
 	for i, m := range list {
-		parts[i], sum = license.ModulesInWords(m.Module)+" "+words.Number(m.Tokens), sum+int(m.Tokens)
+		parts[i], sum = license.ModulesInWords(m.Module), sum+int(m.Tokens)
+		if len(list) > 1 {
+			parts[i] += " " + words.Number(m.Tokens)
+		}
 		if m.Borrowed {
 			parts[i] += " (borrowed)"
 		}

@@ -269,14 +269,16 @@ func TestSeatTimeCountsEachInstance(t *testing.T) { // [STAT-6]
 	a := b.application(b.purchase("L", "", terms), 1, "CAD")
 	a.asks.Deployment = []byte("server")
 	want := uint64(0)
-	for _, instances := range []uint32{32, 32, 4, 16, 0, 2} {
+	// A grant of 32 instances holds them until it ends, whatever another program of the device asks for [INST-4].
+	for _, step := range []struct{ asked, held uint32 }{{8, 8}, {32, 32}, {4, 32}, {0, 0}, {2, 2}} {
+		instances := step.asked
 		a.asks.Instances = instances
 		if instances == 0 {
 			a.send(protocol.KindRelease, nil)
 		} else {
 			a.checkIn(0)
 		}
-		b.Time, want = b.Time.Add(100*time.Second), want+100*uint64(instances)
+		b.Time, want = b.Time.Add(100*time.Second), want+100*uint64(step.held)
 		for _, period := range []string{"2026-11", "2026-11-23"} {
 			if got := answerOf[UseByDevice](b, "device-use?period="+period).Devices[0]; got.HeldSeconds != want || got.Note != "" {
 				t.Errorf("%s, after %d instances: got %+v, want %d seconds", period, instances, got, want)

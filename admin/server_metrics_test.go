@@ -62,7 +62,7 @@ muster_item_limit{item="1001/scan"} 105
 # TYPE muster_item_quota gauge
 muster_item_quota{item="1001/device-yearly"} 100
 muster_item_quota{item="1001/scan"} 100
-# HELP muster_item_seats Devices that hold a seat; for scan and page items, devices with a valid grant.
+# HELP muster_item_seats Seats, instances or tokens that are held; for scan and page items, devices with a valid grant.
 # TYPE muster_item_seats gauge
 muster_item_seats{item="1001/device-yearly"} 0
 muster_item_seats{item="1001/scan"} 1

@@ -6,6 +6,7 @@ import (
 
 	"muster/admin"
 	"muster/internal/itemwords"
+	"muster/license"
 )
 
 // gauge is an item's gauge on a page, where its first number follows the server's events.
@@ -73,7 +74,7 @@ func (r *itemRow) Permits() string {
 		}
 	}
 	if len(r.Modules) > 0 {
-		parts = append(parts, strings.Join(r.Modules, ", "))
+		parts = append(parts, license.ModulesInWords(strings.Join(r.Modules, ", ")))
 	}
 	return strings.Join(parts, " · ")
 }

@@ -206,7 +206,7 @@ func showTerms(t *table, i *admin.Item) {
 	t.row("versions", anyOf(strings.Trim(fmt.Sprint(i.Versions), "[]")))
 	t.row("edition", anyOf(i.Edition))
 	t.row("deployment", anyOf(i.Deployment))
-	t.row("modules", anyOf(strings.Join(i.Modules, ", ")))
+	t.row("modules", anyOf(license.ModulesInWords(strings.Join(i.Modules, ", "))))
 	t.row("networks", anyOf(strings.Join(i.Networks, ", ")))
 	t.row("domains", i.Domains)
 	t.row("depends on", i.DependsOn)

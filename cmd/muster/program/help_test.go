@@ -176,6 +176,9 @@ func faultOfCommand(words []string) string {
 		return "there is no such command"
 	}
 	for _, word := range rest {
+		if word == "--" { // a program and its own flags follow
+			break
+		}
 		name, _, _ := strings.Cut(word, "=")
 		if name, isFlag := strings.CutPrefix(name, "--"); isFlag && name != "help" && c.Flag(name) == nil {
 			return "there is no flag --" + name

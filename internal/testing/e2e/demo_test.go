@@ -121,7 +121,9 @@ func TestDemoShowsCompany(t *testing.T) {
 	proof.Until(t, "two devices wait", func() bool { return strings.Contains(page(""), "Route Planner: 8 of 8 in use, 2 waiting") })
 	home := page("")
 	wantAll(t, "Home", home, "This is a demo", "8 of 8 in use", "Label Designer: ", "New devices are refused.",
-		"Parcel scans: will be used up before it expires", "The next 90 days", "pages used this month")
+		"Parcel scans: will be used up before it expires", "The next 90 days", "Load Studio")
+	wantAll(t, "the pages", page("items/100005/pages"), "pages used this month")
+	wantAll(t, "the pool", page("items/100006/tokens"), "of 40 tokens", "Packing", "Forecast")
 	if strings.Contains(home, "may not reach this server") {
 		t.Error("Home warns of the demo's own address")
 	}
@@ -136,8 +138,8 @@ func TestDemoShowsCompany(t *testing.T) {
 			t.Errorf("the report of last month lacks a name or a number: %+v", item)
 		}
 	}
-	if len(report.Items) != 6 {
-		t.Errorf("the report has %d items, want 6", len(report.Items))
+	if len(report.Items) != 7 {
+		t.Errorf("the report has %d items, want 7", len(report.Items))
 	}
 
 	var before, now admin.Item
@@ -148,8 +150,8 @@ func TestDemoShowsCompany(t *testing.T) {
 	})
 	var server admin.Server
 	d.get("server", &server)
-	if server.Counts.Devices != 2031 {
-		t.Errorf("the server knows %d devices, want 2,031: those of the history go on", server.Counts.Devices)
+	if server.Counts.Devices != 2038 {
+		t.Errorf("the server knows %d devices, want 2,038: those of the history go on", server.Counts.Devices)
 	}
 	wantNoBackups(t, page("settings/backup"))
 }
