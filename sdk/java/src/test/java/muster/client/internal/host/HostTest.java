@@ -106,7 +106,7 @@ class HostTest {
       Options readable = on(windows(REGISTRY, BLOCKED));
       String license = server.ask("device scans " + Client.deviceCode("Reader", readable) + " 5");
       String bound = server.ask("item seat Reader concurrent-device 5; Machine: bound");
-      Client.start(bound, server.vendorKey, "Reader", readable).close();
+      Client.start(bound, server.vendorKey, "Reader", readable.keepSeat(true)).close();
 
       Options blocked = on(windows(BLOCKED, BLOCKED)).vendorKey(server.vendorKey).product("Reader");
       for (String key : List.of(license, bound)) {
