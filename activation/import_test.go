@@ -99,7 +99,7 @@ func TestStaffImport(t *testing.T) {
 	})
 	b.Fill("#change-serversMax", "4")
 	b.Unfold("details:has(#change-terms)")
-	b.Fill("#change-terms", "Tolerance=0")
+	b.Fill("#change-terms", "Tolerance=10")
 	b.Click("form:has(#change-quota) button.btn-primary")
 	b.Sees("Tolerance")
 }

@@ -152,7 +152,7 @@ func (m *naive) wait(client int, project string, full []string) (w *naiveWaiter,
 		slices.SortStableFunc(m.waiters, func(a, b *naiveWaiter) int { return a.turn - b.turn })
 	}
 	known = w.returned || len(w.items) > 0
-	w.project, w.n, w.asked, w.deadline = project, 1, m.now, max(w.deadline, m.now+m.ask.wait+1)
+	w.project, w.asked, w.deadline = project, m.now, max(w.deadline, m.now+m.ask.wait+1)
 	w.items = slices.DeleteFunc(w.items, func(item string) bool { return !slices.Contains(full, item) })
 	for _, item := range full {
 		if m.waiterOf(client, item) == nil {
@@ -168,10 +168,10 @@ func (m *naive) wait(client int, project string, full []string) (w *naiveWaiter,
 func (m *naive) noteUse(w *naiveWaiter, product string, way license.ChargeWay, n uint64) {
 	use := fmt.Sprint(w.project, product, way, n)
 	w.mixed = w.mixed || w.use != "" && w.use != use
-	w.product, w.way, w.released, w.use, w.holds = product, way, m.ask.released, use, false
+	w.product, w.way, w.n, w.released, w.use, w.holds = product, way, n, m.ask.released, use, false
 	for _, i := range m.order(m.projects[w.project]) {
 		if stage, _ := m.check(i, product, way); stage == 8 {
-			w.n, w.holds = max(w.n, i.seats(n)), w.holds || m.seatOf(w.client, i.name) != nil
+			w.holds = w.holds || m.seatOf(w.client, i.name) != nil
 		}
 	}
 }
