@@ -129,7 +129,7 @@ func TestTriesSpendNothingUnannounced(t *testing.T) { // [ACT-7]
 		{load("Team", "--devices 1"), "add --yes", false},
 		{"muster device try Scans", "add --yes", false},
 		{load("Team", "--devices 20 --mix-new 0 --yes"), "holds up to 20 seats of Team/item-1 for 30 days; 500 are free", true},
-		{load("Team", "--devices 500 --yes"), "480 are free", true},
+		{load("Team", "--devices 480 --mix-new 0 --yes"), "uses up a quota", true},
 		{"! muster device try Desk.key --release --product Desk --vendor-key acme.key.pub --yes", "keeps it for 365 days", true},
 	} {
 		before := d.state()
