@@ -199,7 +199,7 @@ func TestFormatGate(t *testing.T) {
 			t.Errorf("%q: something in the directory was changed", content)
 		}
 	}
-	refused([]byte("muster data directory, format 17\n"), "is of format 17, this muster reads up to 14: start the version that wrote it, or a newer one")
+	refused([]byte("muster data directory, format 21\n"), "is of format 21, this muster reads up to 18: start the version that wrote it, or a newer one")
 	refused([]byte("muster data directory, format 100\n"), "is of format 100")
 	for _, garbage := range []string{"", "1", "muster data directory, format 0\n", "muster data directory, format 3\n", "muster data directory, format -1\n", "muster data directory, format 1", string(good) + string(good)} {
 		refused([]byte(garbage), "no muster has written")

@@ -68,7 +68,7 @@ var startRows = []row{{
 }, {
 	name: "upgrade without room", start: "the upgrade's backup failed",
 	given: sudo("mv " + data + " /srv/; mkdir " + data + "; mount -t tmpfs -o size=600m tmpfs " + data +
-		"; cp -a /srv/muster/. " + data + "; sed -i s/12/8/ " + data + "FORMAT; fallocate -l 500m " + data + "filler"),
+		"; cp -a /srv/muster/. " + data + "; sed -i s/17/12/ " + data + "FORMAT; fallocate -l 500m " + data + "filler"),
 	advice: remedies{
 		"free space": sudo("rm " + data + "filler"),
 		"set upgrade-backup to false": all(setting("upgrade-backup: false"), startService,
