@@ -8,8 +8,11 @@ import (
 	"golang.org/x/net/html"
 
 	"muster/activation/api"
+	"muster/internal/calendar"
 	"muster/internal/testing/testclock"
 	"muster/internal/words"
+	"muster/license"
+	"muster/license/ledger"
 	"muster/license/ledger/ledgertest"
 )
 
@@ -134,5 +137,27 @@ func TestLicenseInSentences(t *testing.T) {
 	}
 	if warning, _, _ := strings.Cut(page, "28 used, 25 licensed"); strings.LastIndex(warning, "alert-warning") < strings.LastIndex(warning, "alert-info") {
 		t.Error("use above the quota looks well")
+	}
+}
+
+func TestStatementShowsTokensByModule(t *testing.T) { // [MOD-3]
+	b := newBed(t)
+	v := b.owner()
+	b.call("PUT", "templates/pool", `{"model": "floating", "items": [{"ItemId": "pool", "Product": "DBR", "Quota": 20, "Tokens": "none=2, QR=8"}], "days": 365}`, nil)
+	var e api.Entitlement
+	b.call("POST", "entitlements", `{"customer": {"name": "Acme"}, "template": "pool"}`, &e)
+	server := ledgertest.NewAt(t, 1, aMonthAgo())
+	b.call("POST", "entitlements/"+e.License+"/activation", `{"servers": ["`+server.Identity.UUID().String()+`"]}`, nil)
+	peak := func(module string, tokens uint64) ledger.Use {
+		return ledger.Use{Project: "-", Module: module, Peak: true, Total: tokens, First: server.Now / calendar.DaySeconds, Days: []uint64{tokens}}
+	}
+	server.Item.Name, server.Item.ChargeWay, server.Item.Quota = e.License+"/pool", license.ConcurrentInstance, 20
+	server.Item.Uses = []ledger.Use{peak("", 20), peak("QR", 16), peak("none", 4)}
+	b.call("POST", "entitlements/"+e.License+"/statements", string(server.Sign(server.Statement())), nil)
+	page := v.opens(b.StaffURL + "/entitlements/" + e.License)
+	for _, want := range []string{"<td>tokens at a time</td>", "QR 16, the base product 4"} {
+		if !strings.Contains(page, want) {
+			t.Errorf("the page lacks %q", want)
+		}
 	}
 }
