@@ -41,6 +41,25 @@ func TestDeviceLicenseEndsWithTheItemThatItDependsOn(t *testing.T) { // [ALONE-2
 	equal(t, "the end", b.issue(DeviceLicense{Code: codeOf(1, 0)}).Until, b.item(2).End())
 }
 
+func TestDeviceLicenseOfAnAddOnNeedsThatOfItsBase(t *testing.T) { // [MOD-1] [ALONE-4]
+	const machine, otherMachine = 0x0001_0001_0001_0001, 0x0002_0002_0002_0002
+	b := newBed(t)
+	b.imported("1", []string{"ChargeWay", "device-yearly", "Modules", "none"},
+		[]string{"ChargeWay", "device-yearly", "Modules", "FEA", "DependsOn", "i1"})
+	addOn := DeviceLicense{Code: codeOf(1, machine), Item: 2}
+	b.wantRefusal("no device license for its base, item i1", issuing(addOn))
+
+	base := b.issue(DeviceLicense{Code: addOn.Code, Until: b.now.Add(30 * aDay).Unix()})
+	b.wantRefusal("no device license for its base", issuing(DeviceLicense{Code: codeOf(1, otherMachine), Item: 2}))
+	b.wantRefusal("extend that one first", issuing(DeviceLicense{Code: addOn.Code, Item: 2, Until: base.Until + 1}))
+	equal(t, "the end", b.issue(addOn).Until, base.Until)
+
+	b.tick(30 * aDay)
+	b.wantRefusal("no device license for its base", issuing(addOn))
+	base = b.issue(DeviceLicense{Code: addOn.Code})
+	equal(t, "the end after a renewal", b.issue(addOn).Until, base.Until)
+}
+
 func TestDeviceLicenseCountsInstancesOnlyWhereTheItemDoes(t *testing.T) { // [ALONE-2]
 	b := newBed(t)
 	b.imported("1", nodeLocked, []string{"ChargeWay", "concurrent-instance", "Borrow", "14d"})

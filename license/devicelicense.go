@@ -93,6 +93,23 @@ func (it Item) FitsDeviceUses(uses uint64) error {
 	return nil
 }
 
+// LatestDeviceEndWith returns the latest end that an add-on's base allows for its device license. That license also
+// starts the base product, so the machine needs one for the base, which ends at baseEnd; 0 means that it has none
+// [MOD-1]. asked is the end that the order names, or 0. It is only for muster itself.
+func (it Item) LatestDeviceEndWith(base *Item, baseEnd, asked int64) (int64, error) {
+	switch {
+	case !it.LeavesTo(base) || !base.TakesSeats():
+		return timeMax, nil
+	case baseEnd == 0:
+		return 0, fmt.Errorf("it is an add-on, and this machine has no device license for its base, item %s; "+
+			"issue that one first", base.ID)
+	case asked > baseEnd:
+		return 0, fmt.Errorf("it is an add-on, and the device license for its base, item %s, is valid until %s; "+
+			"choose no later day, or extend that one first", base.ID, LastDay(baseEnd))
+	}
+	return baseEnd, nil
+}
+
 // DeviceEnd is the unix second at which a device license that is issued at another one ends, unless it names a last
 // day: with the item's grace, or with the present period [PER-1].
 func (it Item) DeviceEnd(at int64) int64 {

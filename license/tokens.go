@@ -46,6 +46,9 @@ func (it *Item) IsAddOn() bool {
 	return it.DependsOn != "" && it.TakesSeats() && len(it.Modules) > 0 && !it.NamesBase()
 }
 
+// LeavesTo reports whether the item is an add-on, and base, which it depends on, is sold for programs without a module.
+func (it *Item) LeavesTo(base *Item) bool { return it.IsAddOn() && base.NamesBase() }
+
 // NamesBase reports whether the item lists NoModule.
 func (it *Item) NamesBase() bool { return slices.Contains(it.Modules, NoModule) }
 

@@ -48,7 +48,7 @@ func (p *Project) leavesToBase(i *Item, in *protocol.CheckIn) bool {
 		return false
 	}
 	name := i.requiredName()
-	return slices.ContainsFunc(p.Items, func(base *Item) bool { return base.NamesBase() && base.Name() == name })
+	return slices.ContainsFunc(p.Items, func(base *Item) bool { return i.LeavesTo(&base.Item) && base.Name() == name })
 }
 
 // ModuleName is the name of a module's ordinal, "" if there is none.

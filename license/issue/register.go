@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"maps"
 	"slices"
 
 	"muster/internal/deviceuses"
@@ -19,6 +20,7 @@ const RegisterMax = 20_000
 // bought [ALONE-4]:
 //
 //   - A machine holds a seat until its last device license ends, or until another machine replaces it, which is a move.
+//     The move of a base also frees that machine's seats of add-ons.
 //   - Uses count from their issue, for good or for the period of the quota. A last day in the next period takes them
 //     from that period.
 //
@@ -37,6 +39,7 @@ type Registered struct {
 	Terms    string             `json:"terms"`              // fingerprint of the item at that time
 	Replaces uint32             `json:"replaces,omitempty"` // serial number of a license of the machine before
 	Ahead    int64              `json:"ahead,omitempty"`    // start of the next period, if its uses count there
+	Base     string             `json:"base,omitempty"`     // of an add-on: the item whose move ends this seat too
 }
 
 // Device is what [Signer.DeviceLicense] needs to sign it.
@@ -85,8 +88,11 @@ func (r Register) Plan(f *license.File, o DeviceOrder, at int64) (next Registere
 		Serial: uint32(len(r) + 1), Item: it.ID, Code: o.Code, Label: o.Label, Uses: o.Uses, Issued: at,
 		Terms: fingerprint(f, it), Replaces: o.Replaces,
 	}
-	if next.Until, err = o.End(f, it, at); err != nil {
+	if next.Until, err = r.end(f, it, o.Device, at); err != nil {
 		return next, false, err
+	}
+	if base, _ := f.Required(it); it.LeavesTo(&base) {
+		next.Base = base.ID
 	}
 	if err := protocol.CheckLabel(o.Label); err != nil {
 		return next, false, fault(0, "label", "%v", err)
@@ -100,6 +106,20 @@ func (r Register) Plan(f *license.File, o DeviceOrder, at int64) (next Registere
 		err = fault(0, "", "license %s has %d device licenses, which is the limit; issue a second license", f.LicenseID, len(r))
 	}
 	return next, known, err
+}
+
+// end is [Device.End], within the machine's seat of the base if the item is an add-on.
+func (r Register) end(f *license.File, it license.Item, d Device, at int64) (int64, error) {
+	end, err := d.End(f, it, at)
+	base, here := f.Required(it)
+	if err != nil || !here {
+		return end, err
+	}
+	withBase, err := it.LatestDeviceEndWith(&base, r.seatEnd(base.ID, d.Code, at), d.Until)
+	if err != nil {
+		return 0, fault(0, "", "item %s: %v", it.ID, err)
+	}
+	return min(end, withBase), nil
 }
 
 func fingerprint(f *license.File, it license.Item) string {
@@ -187,6 +207,7 @@ func (r Register) Holders(item string, at int64) (list []Registered) {
 	newest := map[license.DeviceCode]Registered{}
 	for _, l := range r {
 		if l.Item != item {
+			r.dropAddOnsOfReplaced(newest, l)
 			continue
 		}
 		if l.Replaces != 0 {
@@ -203,14 +224,32 @@ func (r Register) Holders(item string, at int64) (list []Registered) {
 	return list
 }
 
+// dropAddOnsOfReplaced removes from the holders of an add-on the machine whose seat of the base has moved to l.
+func (r Register) dropAddOnsOfReplaced(holders map[license.DeviceCode]Registered, l Registered) {
+	if l.Replaces != 0 {
+		replaced := &r[l.Replaces-1]
+		maps.DeleteFunc(holders, func(code license.DeviceCode, h Registered) bool { return replaced.on(h.Base, code) })
+	}
+}
+
 // Holds reports whether the machine of a code holds a seat of an item at a unix second.
 func (r Register) Holds(item string, code license.DeviceCode, at int64) bool {
-	return slices.ContainsFunc(r.Holders(item, at), func(h Registered) bool { return h.on(item, code) })
+	return r.seatEnd(item, code, at) != 0
+}
+
+// seatEnd is the end of the seat that the machine of a code holds at a unix second, or 0.
+func (r Register) seatEnd(item string, code license.DeviceCode, at int64) int64 {
+	for _, h := range r.Holders(item, at) {
+		if h.on(item, code) {
+			return h.Until
+		}
+	}
+	return 0
 }
 
 // EarlyEnd is the end of a machine's seat if its license has the present terms and could last longer, and else 0.
 func (r Register) EarlyEnd(f *license.File, it license.Item, code license.DeviceCode, at int64) int64 {
-	last, _ := Device{Code: code}.End(f, it, at) // 0 if the machine can get no seat
+	last, _ := r.end(f, it, Device{Code: code}, at) // 0 if the machine can get no seat
 	for _, h := range r.Holders(it.ID, at) {
 		if h.on(it.ID, code) && h.Until < last && h.HasTermsOf(f) {
 			return h.Until

@@ -128,6 +128,69 @@ func TestEndOfDeviceLicenses(t *testing.T) { // [ALONE-3]
 	}
 }
 
+// draftWithAddOn has two seats of a base, and two of the add-on "fea".
+func draftWithAddOn(t *testing.T) (*license.File, license.Item) {
+	t.Helper()
+	f := draftOf(t, "ChargeWay", "device-yearly", "Quota", "2", "Modules", "none")
+	addOn := f.Items[0]
+	addOn.ID, addOn.DependsOn, addOn.Modules = "fea", f.Items[0].ID, []string{"FEA"}
+	f.Items = append(f.Items, addOn)
+	return f, addOn
+}
+
+func TestMachineWithAnAddOnIsReplacedInOneMove(t *testing.T) { // [MOD-1] [ALONE-4]
+	f, addOn := draftWithAddOn(t)
+	var register Register
+	for machine := range 2 {
+		code := codeOf(machine)
+		_, baseErr := register.enter(f, Device{Item: addOn.DependsOn, Code: code})
+		code.Machine ^= 0x8000 // with another network card
+		if _, err := register.enter(f, Device{Item: "fea", Code: code}); baseErr != nil || err != nil {
+			t.Fatal(baseErr, err)
+		}
+	}
+	order := DeviceOrder{Device: Device{Item: addOn.DependsOn, Code: codeOf(2)}, Replaces: 1, MovesLeft: 1}
+	moved, _, err := register.Plan(f, order, at)
+	if err != nil {
+		t.Fatal(err)
+	}
+	register = append(register, moved)
+	for machine, fits := range []bool{false, true, true} {
+		if _, err := register.enter(f, Device{Item: "fea", Code: codeOf(machine)}); (err == nil) != fits {
+			t.Errorf("machine %d: got %v, want a license: %v", machine, err, fits)
+		}
+	}
+	if left, moves := register.Left(addOn, at), register.Moves(); left != 0 || moves != 1 {
+		t.Errorf("got %d free seats after %d moves, want 0 after 1", left, moves)
+	}
+}
+
+func TestAddOnNeedsTheSeatOfItsBase(t *testing.T) { // [MOD-1] [ALONE-4]
+	f, addOn := draftWithAddOn(t)
+	var register Register
+	base, _ := register.enter(f, Device{Item: addOn.DependsOn, Code: codeOf(1), Until: at + 30*day})
+	clone := license.DeviceCode{Client: codeOf(1).Client, Machine: codeOf(2).Machine}
+	for d, want := range map[Device]string{
+		{Item: "fea", Code: codeOf(2)}:                        "no device license for its base",
+		{Item: "fea", Code: clone}:                            "no device license for its base",
+		{Item: "fea", Code: codeOf(1), Until: base.Until + 1}: "extend that one first",
+	} {
+		if _, err := register.enter(f, d); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%+v: got %v, want %q", d, err, want)
+		}
+	}
+	if l, err := register.enter(f, Device{Item: "fea", Code: codeOf(1)}); err != nil || l.Until != base.Until {
+		t.Errorf("the add-on lasts until %d, its base until %d: %v", l.Until, base.Until, err)
+	}
+	if end := register.EarlyEnd(f, addOn, codeOf(1), at); end != 0 {
+		t.Errorf("got the early end %d, but the add-on can't last longer than its base", end)
+	}
+	base, _ = register.enter(f, Device{Item: addOn.DependsOn, Code: codeOf(1)})
+	if l, err := register.enter(f, Device{Item: "fea", Code: codeOf(1)}); err != nil || l.Until != base.Until {
+		t.Errorf("the add-on lasts until %d, its extended base until %d: %v", l.Until, base.Until, err)
+	}
+}
+
 func TestUsesOfDevices(t *testing.T) { // [ALONE-3] [ALONE-4] [PER-1]
 	f := draftOf(t, "ChargeWay", "scan", "Quota", "100", "Every", "month")
 	var register Register
