@@ -54,8 +54,12 @@ func (s *shop) page() string { return s.Portal + "c/" + s.sold.Code }
 
 // device is a process of the buyer's program, which is not launched yet.
 func (s *shop) device(directory, text string) *device {
-	return s.w.device(directory, "licenseKey", text, "portal", s.Portal, "vendorKey", s.VendorKey,
-		"product", hostedtest.Product, "modules", "")
+	return s.w.device(directory, s.options(text)...)
+}
+
+func (s *shop) options(text string) []any {
+	return []any{"licenseKey", text, "portal", s.Portal, "vendorKey", s.VendorKey,
+		"product", hostedtest.Product, "modules", ""}
 }
 
 func (s *shop) launched(directory, text string) *device {

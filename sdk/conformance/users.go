@@ -69,14 +69,19 @@ func oneSeatForUser(w *world) {
 	}
 }
 
+// secondMachine is a device on another machine. An app can't read what tells one phone from another, so each of its
+// storages is a machine.
+func (w *world) secondMachine(directory string, options ...any) *device {
+	if w.sdk.phone {
+		return w.device(directory, options...)
+	}
+	return w.elsewhere(directory, options...)
+}
+
 // machinesOfUser: a machine stays the same over restarts, and its release makes room for another. [USER-1]
 func machinesOfUser(w *world) {
 	anna := as("anna", w.seatsOfUsers("5", field("MachinesPerUser", "1"), field("FreeCap", "10")))
-	further := w.device // an app can't read what tells one phone from another, so each storage is a machine
-	if !w.sdk.phone {
-		further = w.elsewhere
-	}
-	laptop := further("laptop", anna...)
+	laptop := w.secondMachine("laptop", anna...)
 	w.checkedIn("desk", anna...).rest()
 	laptop.do("open")
 	laptop.refused("TOO_MANY_MACHINES", "checkIn")
@@ -194,8 +199,8 @@ func userWithoutServer(w *world) {
 
 // userWithCode: the organization comes with the license key that the portal gives.
 func userWithCode(s *shop) {
-	for _, directory := range []string{"desk", "laptop"} {
-		d := s.device(directory, s.sold.Code)
+	s.sell("named-user", "1")
+	for _, d := range []*device{s.device("desk", s.sold.Code), s.w.secondMachine("laptop", s.options(s.sold.Code)...)} {
 		d.do("launch", "user", "maria")
 		d.reason("")
 		d.end()
