@@ -50,7 +50,7 @@ func (s *simulation) edit() *simEdit {
 }
 
 func (s *simulation) rename(c *engine.Core, project string) error {
-	name := fmt.Sprint("named in step ", s.step)
+	name := fmt.Sprint(project, " in step ", s.step)
 	_, err := c.EditProject(project, catalog.ProjectEdit{Name: &name})
 	s.record(func(m *naive) { m.projects[project].name = name })
 	return err
