@@ -48,7 +48,7 @@ func (c *Core) report(d *Decision) {
 		return
 	}
 	// The same answer, but no denial: the device gave the seat back itself, or its next check-in is refused [DEV-5].
-	if released || blocked {
+	if released || blocked && !hasCredit(item) {
 		c.answerRefused(d, protocol.SeatFreed, item, r.Stream)
 		return
 	}

@@ -90,15 +90,9 @@ func (b *bed) wantCredits(item uint32, setAside, notReported uint64) {
 }
 
 func TestCreditIsNotRefilledForADeviceThatGetsNoGrant(t *testing.T) { // [SCAN-4]
-	for name, barAndReport := range map[string]func(*bed, *unit){
-		"a blocked device": func(b *bed, d *unit) {
-			b.block(d)
-			d.reportBlocked(3)
-		},
-		"a disabled project": func(b *bed, d *unit) {
-			b.editProject(d.p, catalog.ProjectEdit{Disabled: new(true)})
-			d.report(3)
-		},
+	for name, bar := range map[string]func(*bed, *unit){
+		"a blocked device":   (*bed).block,
+		"a disabled project": func(b *bed, d *unit) { b.editProject(d.p, catalog.ProjectEdit{Disabled: new(true)}) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := newBed(t)
@@ -106,7 +100,8 @@ func TestCreditIsNotRefilledForADeviceThatGetsNoGrant(t *testing.T) { // [SCAN-4
 			d.granted(wantWith(protocol.TermCredit))
 			d.report(3)
 			b.wantCredits(1, 10, 0)
-			barAndReport(b, d)
+			bar(b, d)
+			d.report(3)
 			b.wantCredits(1, 7, 0)
 		})
 	}

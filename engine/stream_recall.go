@@ -122,7 +122,7 @@ func (c *Core) revoked(item *catalog.Item) bool {
 // credit, so with the term Credit the stream is recalled instead.
 func (c *Core) tellRevoked(d *Decision) bool {
 	item, _ := c.grantedItem(&d.Request)
-	if item == nil || !c.revoked(item) || item.Credit > 0 {
+	if item == nil || !c.revoked(item) || hasCredit(item) {
 		return false
 	}
 	c.answerRefused(d, protocol.SeatFreed, item, d.Request.Stream)

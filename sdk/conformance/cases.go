@@ -58,6 +58,7 @@ var cases = []namedCase{
 	{"a used-up quota is reported", second(quotaUsedUp)},
 	{"a freed seat that another device has taken", second(freedSeat)},
 	{"a blocked device stops after a report", second(blockedDevice)},
+	{"a blocked device stops under a credit", second(blockedUnderCredit)},
 	{"an adder", second(adder)},
 	{"repeated codes count once", second(repeatedCodes)},
 	{"terms: values and remaining uses", third(readLicense)},

@@ -203,10 +203,7 @@ func freedSeat(w *world) {
 func blockedDevice(w *world) {
 	options := w.oneDeviceSeat("5")
 	d := w.checkedIn("d", options...)
-	must(w.server.Edit(func(c *engine.Core) error {
-		found, _ := c.FindDevices(&engine.DeviceFilter{}, 0, 1)
-		return c.BlockDevice(found[0].UUID, true)
-	}))
+	w.setBlocked(true)
 	d.do("add", "module", "", "count", 3)
 	d.do("start")
 	d.try("send")
@@ -221,6 +218,33 @@ func blockedDevice(w *world) {
 	if uses, err := w.server.Uses("one"); err != nil || uses != 3 {
 		fail("the server has counted %d, want 3; %v", uses, err)
 	}
+}
+
+// blockedUnderCredit: a blocked device may use nothing after its report, until it is served again. [DEV-5] [SCAN-4]
+func blockedUnderCredit(w *world) {
+	options := w.licensed("1002", testserver.Item("few", "Reader", "scan", "50", field("Credit", "20")))
+	d := w.checkedIn("d", options...)
+	w.setBlocked(true)
+	d.do("add", "module", "", "count", 3)
+	d.try("send")
+	d.refused("CREDIT_USED", "add", "module", "", "count", 1)
+	d.refused("CLIENT_BLOCKED", "checkIn")
+	d.end()
+	d = w.device("d", options...)
+	d.do("open")
+	d.reason("CREDIT_USED")
+	w.setBlocked(false)
+	d.do("checkIn")
+	d.do("add", "module", "", "count", 20)
+	d.end()
+}
+
+// setBlocked blocks or unblocks the server's only device.
+func (w *world) setBlocked(blocked bool) {
+	must(w.server.Edit(func(c *engine.Core) error {
+		found, _ := c.FindDevices(&engine.DeviceFilter{}, 0, 1)
+		return c.BlockDevice(found[0].UUID, blocked)
+	}))
 }
 
 func adder(w *world) {

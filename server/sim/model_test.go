@@ -48,25 +48,24 @@ func TestModel(t *testing.T) {
 
 // model is the engine and the naive model side by side.
 type model struct {
-	t         *testing.T
-	r         *rand.Rand
-	core      *engine.Core
-	naive     *naive
-	ring      *license.KeyRing
-	vendor    license.PrivateKey
-	signing   ed25519.PrivateKey
-	server    license.ServerIdentity
-	journal   []modelEntry
-	saved     checkpoint
-	revision  uint32
-	terms     map[string]map[string]string // fields by item id
-	devices   []*modelDevice
-	keys      map[int]uint64 // device keys by client; every other application has it
-	wall      int64
-	reporting uint32 // stream of the last report
-	seed      uint64
-	jumps     bool // time goes on by weeks
-	step      int
+	t        *testing.T
+	r        *rand.Rand
+	core     *engine.Core
+	naive    *naive
+	ring     *license.KeyRing
+	vendor   license.PrivateKey
+	signing  ed25519.PrivateKey
+	server   license.ServerIdentity
+	journal  []modelEntry
+	saved    checkpoint
+	revision uint32
+	terms    map[string]map[string]string // fields by item id
+	devices  []*modelDevice
+	keys     map[int]uint64 // device keys by client; every other application has it
+	wall     int64
+	seed     uint64
+	jumps    bool // time goes on by weeks
+	step     int
 
 	extended   bool // see modelterms_test.go
 	firstTerms func() map[string]map[string]string
@@ -472,13 +471,10 @@ func (m *model) checkIn(d *modelDevice) {
 }
 
 // checkCredit holds what an answer says of an item's credit against the model's.
-func (m *model) checkCredit(a *protocol.Answer, item string, told bool) {
-	c := m.naive.credits[naiveCredits{a.Stream, item}]
-	if a.Kind == protocol.KindAccepted {
-		c = m.naive.credits[naiveCredits{m.reporting, item}]
-	}
-	limited, uses := told && c != nil && m.naive.items[item].credit > 0, uint64(0)
-	if limited {
+func (m *model) checkCredit(d *modelDevice, a *protocol.Answer, item string, told bool) {
+	c := m.naive.credits[naiveCredits{d.stream, item}]
+	limited, uses := told && m.naive.items[item].credit > 0, uint64(0)
+	if limited && c != nil && !m.naive.blocked[d.client] {
 		uses = c.uses
 	}
 	if a.Limited != limited && a.Flags == 0 || uint64(a.Credit) != uses { // flags need a credit before them
@@ -514,7 +510,7 @@ func (m *model) checkVerdict(d *modelDevice, a *protocol.Answer) {
 		d.granted[got.item] = g.ActiveUntil
 		m.noteBorrower(d, a)
 		m.naive.grantCredit(got.item, d.project, before, a.Stream, g.ActiveUntil)
-		m.checkCredit(a, got.item, in.Terms&protocol.TermCredit != 0)
+		m.checkCredit(d, a, got.item, in.Terms&protocol.TermCredit != 0)
 		if m.extended {
 			m.checkRemaining(d, a, got.item)
 		}
@@ -573,10 +569,9 @@ func (m *model) report(d *modelDevice) {
 	if want := m.naive.report(d.client, d.stream, d.project, name, lines); !m.naive.agrees(&a, d.client, name, want) {
 		m.t.Errorf("client %d in %s reports for %s: type %d %v, want %v", d.client, d.project, name, a.Kind, a.Code, want)
 	}
-	m.reporting = d.stream
 	m.naive.settleCredit(d.client, d.stream, name, lines)
 	if a.Kind == protocol.KindAccepted {
-		m.checkCredit(&a, name, true)
+		m.checkCredit(d, &a, name, true)
 	}
 }
 

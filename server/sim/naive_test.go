@@ -558,7 +558,7 @@ func (m *naive) report(client int, stream uint32, project, item string, lines []
 		m.by[naiveCount{"denials", session, "", m.now / 86400}]++
 		return protocol.SeatFreed
 	}
-	if m.blocked[client] { // [DEV-5]
+	if m.blocked[client] && i.credit == 0 { // [DEV-5]
 		return protocol.SeatFreed
 	}
 	if s != nil && s.releasedBy != 0 && s.releasedBy != stream && g.until > m.now { // [SOLD-6]
