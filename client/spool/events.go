@@ -70,6 +70,8 @@ type events struct {
 	taken    bool   // the grant, by another program
 	lapsed   bool   // Ended was told since the last grant
 	position int    // of the background work in the server's queue
+	// The last grant that was noted. A Send may find it too, after another call has taken over a loan.
+	noted *license.Grant
 }
 
 func (e *events) init() {
@@ -219,7 +221,7 @@ func (s *Spool) noteCheckIn(before *license.Grant, err error) {
 		s.noteFreed()
 	}
 	e := &s.events
-	usedUp := s.creditUsedUp()
+	g, usedUp := s.Grant(), s.creditUsedUp()
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	switch {
@@ -227,10 +229,10 @@ func (s *Spool) noteCheckIn(before *license.Grant, err error) {
 		if e.hosted != nil {
 			e.hosted.granted()
 		}
-		if before != nil || e.lapsed || e.refused != nil {
+		if before != nil && g != e.noted || e.lapsed || e.refused != nil {
 			e.emit(Event{Kind: Renewed, Text: sentences.Renewed})
 		}
-		e.freed, e.flagged, e.refused = 0, 0, nil
+		e.noted, e.freed, e.flagged, e.refused = g, 0, 0, nil
 		e.taken, e.lapsed, e.holds[Ended] = false, false, false
 		e.checkIns.Add(1)
 		select {

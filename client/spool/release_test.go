@@ -168,6 +168,32 @@ func TestLoanReturnedAtSend(t *testing.T) {
 	}
 }
 
+// TestLoanTakenAtSend: a program that takes over a loan while it sends hears of it once. [SOLD-6]
+func TestLoanTakenAtSend(t *testing.T) {
+	s, dir, sending := oneSeat(t), t.TempDir(), false
+	first := s.job(t, dir)
+	borrow := sync.OnceFunc(func() { must(first.Borrow(t.Context(), time.Now().Add(48*time.Hour))) })
+	second := s.open(t, dir, func(o *spool.StartOptions) {
+		o.Disk = turnDisk{beforeTurn: func() {
+			if sending {
+				borrow()
+			}
+		}}
+	})
+	for range spool.FoldersMax - 2 { // so many take turns
+		s.open(t, dir)
+	}
+	must(second.CheckIn(t.Context()))
+	check(second.Add("", 2))
+	takeEvents(second)
+
+	sending = true
+	mustSend(t, second)
+	if got := takeEvents(second); !slices.Equal(got, []spool.EventKind{spool.Renewed}) || !second.Borrowed() {
+		t.Errorf("the events are %v, want one renewal; borrowed: %v", got, second.Borrowed())
+	}
+}
+
 // takeEvents returns the kinds of the events that wait.
 func takeEvents(sp *spool.Spool) (kinds []spool.EventKind) {
 	for range len(sp.Events()) {
