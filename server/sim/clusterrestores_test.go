@@ -67,6 +67,31 @@ func (w *clusterWorld) restoreBlindly(s story) {
 	}
 }
 
+// restoreMain restores the main of a pair to a recent snapshot. The standby returns with more changes, and is cut off
+// again as soon as the main leads. A main that took a heartbeat for agreement would then go on alone.
+func (w *clusterWorld) restoreMain(s story) {
+	main := w.leader()
+	standby := slices.DeleteFunc(w.members(), func(n *clusterNode) bool { return n == main })
+	if main == nil || len(standby) != 1 {
+		return
+	}
+	w.stories["restored mains"]++
+	snapshot := main.copy()
+	s.wait(50)
+	w.network.isolate(w, standby[0], never)
+	w.restores++
+	if main.part != nil {
+		main.crash()
+	}
+	main.putBack(snapshot)
+	w.writeOff()
+	s.wait(300)
+	w.bringBack(standby)
+	w.awaitLeader(s)
+	w.network.isolate(w, standby[0], 100)
+	s.wait(500)
+}
+
 // takeAway cuts a machine off from power or from the network, or suspends it, until bringBack.
 func (w *clusterWorld) takeAway(n *clusterNode) {
 	how := w.r.IntN(6)

@@ -37,6 +37,8 @@ func (w *clusterWorld) chooseStory() {
 	case !w.isFounded():
 	case k == 0:
 		w.tell(w.longBatch)
+	case w.blind && w.form == mainStandby && k == 4 && w.restores == 0:
+		w.tell(w.restoreMain)
 	case w.blind && (k < 4 || w.restores > 0):
 		if w.restores == 0 || w.r.IntN(3) == 0 {
 			w.tell(w.restoreBlindly)
