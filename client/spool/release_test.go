@@ -110,11 +110,21 @@ type turnDisk struct {
 	beforeTurn func()
 }
 
-func (d turnDisk) Lock(path string) (io.Closer, error) {
+func (d *turnDisk) Lock(path string) (io.Closer, error) {
 	if filepath.Base(path) == "turn" {
 		d.beforeTurn()
 	}
 	return d.OS.Lock(path)
+}
+
+// openWithTurns opens the second program of a directory, and so many more that they take turns.
+func (s *seller) openWithTurns(t *testing.T, dir string) (*spool.Spool, *turnDisk) {
+	disk := &turnDisk{beforeTurn: func() {}}
+	second := s.open(t, dir, func(o *spool.StartOptions) { o.Disk = disk })
+	for range spool.FoldersMax - 2 {
+		s.open(t, dir)
+	}
+	return second, disk
 }
 
 // TestLoanReturnedAtSend: a program that sends hears that its loan is gone, and no error blames the operator. Without
@@ -132,19 +142,10 @@ func TestLoanReturnedAtSend(t *testing.T) {
 		{"before its turn", false, kinds{spool.Renewed}},
 	} {
 		t.Run(fmt.Sprint(c.returned, ", stream: ", c.hasStream), func(t *testing.T) {
-			s, dir, sending := oneSeat(t), t.TempDir(), false
+			s, dir := oneSeat(t), t.TempDir()
 			first := s.job(t, dir)
 			giveBack := sync.OnceFunc(func() { check(first.Release(t.Context())) })
-			second := s.open(t, dir, func(o *spool.StartOptions) {
-				o.Disk = turnDisk{beforeTurn: func() {
-					if sending {
-						giveBack()
-					}
-				}}
-			})
-			for range spool.FoldersMax - 2 { // so many take turns
-				s.open(t, dir)
-			}
+			second, disk := s.openWithTurns(t, dir)
 			if c.hasStream {
 				must(second.CheckIn(t.Context()))
 			}
@@ -158,7 +159,7 @@ func TestLoanReturnedAtSend(t *testing.T) {
 			if c.returned == "before the send" {
 				giveBack()
 			}
-			sending = true
+			disk.beforeTurn = giveBack
 			mustSend(t, second)
 			if got := takeEvents(second); !slices.Equal(got, c.want) || second.Borrowed() || second.Unsent() > 0 {
 				t.Errorf("the events are %v, want %v; borrowed: %v; unsent: %d", got, c.want, second.Borrowed(), second.Unsent())
@@ -170,24 +171,14 @@ func TestLoanReturnedAtSend(t *testing.T) {
 
 // TestLoanTakenAtSend: a program that takes over a loan while it sends hears of it once. [SOLD-6]
 func TestLoanTakenAtSend(t *testing.T) {
-	s, dir, sending := oneSeat(t), t.TempDir(), false
+	s, dir := oneSeat(t), t.TempDir()
 	first := s.job(t, dir)
-	borrow := sync.OnceFunc(func() { must(first.Borrow(t.Context(), time.Now().Add(48*time.Hour))) })
-	second := s.open(t, dir, func(o *spool.StartOptions) {
-		o.Disk = turnDisk{beforeTurn: func() {
-			if sending {
-				borrow()
-			}
-		}}
-	})
-	for range spool.FoldersMax - 2 { // so many take turns
-		s.open(t, dir)
-	}
+	second, disk := s.openWithTurns(t, dir)
 	must(second.CheckIn(t.Context()))
 	check(second.Add("", 2))
 	takeEvents(second)
 
-	sending = true
+	disk.beforeTurn = sync.OnceFunc(func() { must(first.Borrow(t.Context(), time.Now().Add(48*time.Hour))) })
 	mustSend(t, second)
 	if got := takeEvents(second); !slices.Equal(got, []spool.EventKind{spool.Renewed}) || !second.Borrowed() {
 		t.Errorf("the events are %v, want one renewal; borrowed: %v", got, second.Borrowed())
