@@ -103,6 +103,10 @@ func (b *bed) accessTable(project string) []accessRow {
 		{"POST", "/api/v1/projects", jsonBody(`{"name": "n"}`), who, not, not, created, 0},
 		{"GET", "/api/v1/projects/" + project, noBody, who, not, ok, ok, 0},
 		{"PATCH", "/api/v1/projects/" + project, jsonBody(`{"name": "m"}`), who, not, not, ok, 0},
+		{"PUT", "/api/v1/projects/n", jsonBody(`{}`), who, not, not, ok, 0},
+		{"GET", "/api/v1/configuration", noBody, who, not, ok, ok, 0},
+		{"PUT", "/api/v1/configuration", jsonBody(`{}`), who, not, not, ok, 0},
+		{"POST", "/api/v1/configuration/preview", jsonBody(`{}`), who, not, not, ok, 0}, // it can confirm a password
 		{"POST", "/api/v1/projects/" + project + "/erase", jsonBody(`{}`), who, not, not, ok, 0},
 		{"GET", "/api/v1/erasures", noBody, who, not, ok, ok, 0},
 		{"DELETE", "/api/v1/projects/" + project, noBody, who, not, not, conflict, 0}, // it is the default

@@ -259,55 +259,74 @@ func (a *alertAPI) setThresholds(r *http.Request, read rest.Reader[AlertThreshol
 	if err := read(&in); err != nil {
 		return AlertThresholds{}, err
 	}
-	t := alerts.Thresholds(in)
-	for _, list := range []*[]uint64{&t.Seats, &t.DailySeats, &t.Uses, &t.Overuse, &t.Failures, &t.ExpiryDays, &t.RunsOutDays} {
-		*list = slices.Sorted(slices.Values(append([]uint64{}, *list...)))
-		if *list == nil {
-			*list = []uint64{} // in JSON a list
-		}
-	}
-	if err := t.Check(); err != nil {
-		return AlertThresholds{}, err
-	}
-	s, err := a.editAlerts(r, "alerts.thresholds", func(s *alertSettings, _ int64) error {
-		s.Thresholds = &t
-		return nil
-	})
+	s, err := a.editAlerts(r, "alerts.thresholds", func(s *alertSettings, _ int64) error { return s.setThresholds(in) })
 	if err != nil {
 		return AlertThresholds{}, err
 	}
 	return AlertThresholds(s.thresholds()), nil
 }
 
+func (t *AlertThresholds) lists() []*[]uint64 {
+	return []*[]uint64{&t.Seats, &t.DailySeats, &t.Uses, &t.Overuse, &t.Failures, &t.ExpiryDays, &t.RunsOutDays}
+}
+
+func (s *alertSettings) setThresholds(in AlertThresholds) error {
+	for _, list := range in.lists() {
+		*list = append([]uint64{}, *list...) // in JSON a list
+		slices.Sort(*list)
+	}
+	s.Thresholds = new(alerts.Thresholds(in))
+	return s.Thresholds.Check()
+}
+
 func (a *alertAPI) setMail(r *http.Request, in NewAlertMail) (*AlertMail, error) {
 	if err := in.Trust.Check(); err != nil { // before the edit, during which devices wait
 		return nil, err
 	}
-	s, err := a.editAlerts(r, "alerts.mail", func(s *alertSettings, now int64) error {
-		m := &outbound.Mail{
-			Host: in.Host, Port: in.Port, TLS: in.TLS, Trust: in.Trust, From: in.From, To: in.To, CC: in.CC, BCC: in.BCC, User: in.User, OAuth: in.OAuth,
-		}
-		before := s.Mail
-		if in.Password != nil {
-			m.Password, s.PasswordSet, before = *in.Password, now, nil
-		}
-		if err := m.CheckChange(before); err != nil {
-			return err
-		}
-		if m.Password == "" {
-			s.PasswordSet = 0
-		}
-		s.Mail = m
-		return a.AlertReach.Mail(m)
-	})
+	s, err := a.editAlerts(r, auditMailSet, func(s *alertSettings, now int64) error { return s.setMail(&in, now, a.AlertReach) })
 	if err != nil {
 		return nil, err
 	}
 	return s.mailView(), nil
 }
 
+func (s *alertSettings) setMail(in *NewAlertMail, now int64, reach outbound.Reach) error {
+	m := &outbound.Mail{
+		Host: in.Host, Port: in.Port, TLS: in.TLS, Trust: in.Trust, From: in.From, To: in.To, CC: in.CC, BCC: in.BCC, User: in.User, OAuth: in.OAuth,
+	}
+	before := s.Mail
+	if in.Password != nil {
+		m.Password, before = *in.Password, nil
+	}
+	if err := m.CheckChange(before); err != nil {
+		return err
+	}
+	s.PasswordSet = secretSet(s.PasswordSet, orZero(s.Mail).Password, m.Password, now)
+	s.Mail = m
+	return reach.Mail(m)
+}
+
+// secretSet returns the unix second at which a secret was set, 0 for none. The audit log and a preview see a new secret
+// only by this time, so it changes exactly when the secret does.
+func secretSet(set int64, before, after string, now int64) int64 {
+	switch {
+	case after == "":
+		return 0
+	case after == before:
+		return set
+	case set == now:
+		return now + 1
+	}
+	return now
+}
+
 func (a *alertAPI) removeMail(r *http.Request) error {
-	return a.removeChannel(r, "alerts.mail", func(s *alertSettings, _ int64) error { s.Mail, s.PasswordSet = nil, 0; return nil })
+	return a.removeChannel(r, auditMailSet, (*alertSettings).removeMail)
+}
+
+func (s *alertSettings) removeMail() error {
+	s.Mail, s.PasswordSet = nil, 0
+	return nil
 }
 
 func (a *alertAPI) setWebhook(r *http.Request, in NewAlertWebhook) (*AlertWebhook, error) {
@@ -330,44 +349,48 @@ func (s *alertSettings) setWebhook(in *NewAlertWebhook, now int64, reach outboun
 	stays := old != nil && in.URL == old.Shown()
 	if stays {
 		hook.URL = old.URL
-	} else {
-		s.URLSet = now
 	}
-	if in.Secret != nil {
-		hook.Secret, s.SecretSet = *in.Secret, now
-	} else if old != nil {
-		hook.Secret = old.Secret
-	}
+	hook.Secret = *cmp.Or(in.Secret, &orZero(old).Secret)
 	if err := cmp.Or(hook.Check(), reach.Webhook(hook)); err != nil {
 		return err
 	}
 	if stays && old.URL != in.URL && !old.Trust.Same(hook.Trust) { // the token in it must not reach another server
 		return &outbound.Fault{Field: "url", Text: "give the whole address again: another certificate is to be trusted"}
 	}
+	s.URLSet = secretSet(s.URLSet, orZero(old).URL, hook.URL, now)
+	s.SecretSet = secretSet(s.SecretSet, orZero(old).Secret, hook.Secret, now)
 	s.Webhook, s.Audit = hook, in.Audit
 	return nil
 }
 
 func (a *alertAPI) removeWebhook(r *http.Request) error {
-	return a.removeChannel(r, auditWebhookSet, func(s *alertSettings, _ int64) error {
-		s.Webhook, s.URLSet, s.SecretSet, s.Audit = nil, 0, 0, false
-		return nil
-	})
+	return a.removeChannel(r, auditWebhookSet, (*alertSettings).removeWebhook)
 }
 
-func (a *alertAPI) removeChannel(r *http.Request, what string, remove func(*alertSettings, int64) error) error {
-	_, err := a.editAlerts(r, what, remove)
+func (s *alertSettings) removeWebhook() error {
+	s.Webhook, s.URLSet, s.SecretSet, s.Audit = nil, 0, 0, false
+	return nil
+}
+
+func (a *alertAPI) removeChannel(r *http.Request, what string, remove func(*alertSettings) error) error {
+	_, err := a.editAlerts(r, what, func(s *alertSettings, _ int64) error { return remove(s) })
 	return err
 }
 
 func (a *alertAPI) setAlertPortal(r *http.Request, in AlertPortal) (AlertPortal, error) {
-	u, err := url.Parse(in.URL)
-	if in.URL != "" && (err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.User != nil || u.RawQuery != "" || len(in.URL) > 500 || strings.ContainsFunc(in.URL, unicode.IsControl)) {
-		return AlertPortal{}, web.Invalid("url", "url %q: expected the address of the portal, such as https://licenses.example.com/; \"\" for %s", in.URL, a.URL)
-	}
-	s, err := a.editAlerts(r, "alerts.portal", func(s *alertSettings, _ int64) error { s.Portal = in.URL; return nil })
+	s, err := a.editAlerts(r, "alerts.portal", func(s *alertSettings, _ int64) error { return s.setPortal(in.URL, a.URL) })
 	if err != nil {
 		return AlertPortal{}, err
 	}
 	return AlertPortal{URL: a.portalURL(&s)}, nil
+}
+
+// setPortal sets the address for links. own is the one that applies without it.
+func (s *alertSettings) setPortal(address, own string) error {
+	u, err := url.Parse(address)
+	if address != "" && (err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.User != nil || u.RawQuery != "" || len(address) > 500 || strings.ContainsFunc(address, unicode.IsControl)) {
+		return web.Invalid("url", "url %q: expected the address of the portal, such as https://licenses.example.com/; \"\" for %s", address, own)
+	}
+	s.Portal = address
+	return nil
 }

@@ -171,26 +171,36 @@ func (l *alerting) alertSettings(ctx context.Context) (alertSettings, error) {
 // editAlerts changes the settings, and records that in the audit.
 func (l *alerting) editAlerts(r *http.Request, what string, change func(s *alertSettings, now int64) error) (after alertSettings, err error) {
 	err = l.settings.Edit(r.Context(), func(c *engine.Core, before []objects.Object[alertSettings]) error {
-		after = alertSettings{}
-		if len(before) > 0 {
-			after = before[0].V
-		}
-		was, secrets := after.view(), after.secrets()
+		was := settingsIn(before)
+		after = was
 		if err := change(&after, c.Unix()); err != nil {
 			return err
 		}
-		if slices.ContainsFunc(secrets, func(s string) bool { return s != "" && !slices.Contains(after.secrets(), s) }) {
-			c.NoteErasure()
-		}
-		if err := l.settings.Put(c, 1, &after); err != nil {
+		if err := l.storeAlerts(c, &was, &after); err != nil {
 			return err
 		}
-		return l.record(c, r, what, "alerts", was, after.view())
+		return l.record(c, r, what, "alerts", was.view(), after.view())
 	})
 	if err == nil {
 		l.wake()
 	}
 	return after, err
+}
+
+// settingsIn returns the stored settings, or the defaults.
+func settingsIn(stored []objects.Object[alertSettings]) alertSettings {
+	if len(stored) == 0 {
+		return alertSettings{}
+	}
+	return stored[0].V
+}
+
+// storeAlerts replaces the settings, as part of an edit.
+func (l *alerting) storeAlerts(c *engine.Core, before, after *alertSettings) error {
+	if slices.ContainsFunc(before.secrets(), func(s string) bool { return s != "" && !slices.Contains(after.secrets(), s) }) {
+		c.NoteErasure()
+	}
+	return l.settings.Put(c, 1, after)
 }
 
 // secrets are the values that have to leave the files when they are removed or replaced [OPS-7].
@@ -218,17 +228,19 @@ type MonthlyReport struct {
 }
 
 func (a *alertAPI) setMonthly(r *http.Request, in MonthlyReport) (MonthlyReport, error) {
-	_, err := a.editAlerts(r, "alerts.monthly", func(s *alertSettings, _ int64) error {
-		if in.Mail && s.Mail == nil {
-			return web.RefuseField(http.StatusConflict, "no-mail", "mail", "no mail server is set: reports go to those who get alerts by email")
-		}
-		s.Monthly = in.Mail
-		return nil
-	})
+	_, err := a.editAlerts(r, "alerts.monthly", func(s *alertSettings, _ int64) error { return s.setMonthly(in.Mail) })
 	if err != nil {
 		return MonthlyReport{}, err
 	}
 	return in, nil
+}
+
+func (s *alertSettings) setMonthly(on bool) error {
+	if on && s.Mail == nil {
+		return web.RefuseField(http.StatusConflict, "no-mail", "mail", "no mail server is set: reports go to those who get alerts by email")
+	}
+	s.Monthly = on
+	return nil
 }
 
 // reportMonth makes the message with the report of the last month, once.
@@ -271,6 +283,7 @@ func (l *alerting) reportMonth(ctx context.Context) error {
 // least once.
 
 const (
+	auditMailSet    = "alerts.mail"
 	auditWebhookSet = "alerts.webhook" // the entry that turns the feed on or off
 	auditReceiver   = "audit"          // in the queue, beside the channels
 

@@ -101,7 +101,7 @@ func (a *undoAPI) leftAs(e *chain.Entry) (state string, err error) {
 	if err != nil {
 		return "", err
 	}
-	now, err := json.Marshal((&projectAPI{shared: a.shared}).audited(p))
+	now, err := json.Marshal(a.audited(p))
 	if err != nil {
 		return "", err
 	}

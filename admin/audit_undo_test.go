@@ -76,7 +76,7 @@ func TestEachSettingOfAProjectCanBeUndone(t *testing.T) {
 		"password": "the audit log keeps no secret", "passwordGraceSeconds": "it belongs to the password",
 		"deviceLabels": "deleted labels are gone", "default": "it changes another project too",
 		"allowDevice": "the audit log has it as allow", "defaultOrder": "the audit log has it with items",
-		"receipt": "the activation server sets it",
+		"receipt": "the activation server sets it", "endOldPassword": "the audit log keeps no secret",
 	}
 	for field := range reflect.TypeFor[ProjectChange]().Fields() {
 		name, _, _ := strings.Cut(field.Tag.Get("json"), ",")

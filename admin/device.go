@@ -71,6 +71,9 @@ type Device struct {
 	Blocked  bool         `json:"blocked"`            // an operator blocked it, so it gets error 161 [DEV-5]
 	Streams  []Stream     `json:"streams"`            // the applications that share the client UUID
 	Seats    []Seat       `json:"seats"`              // its held and ended seats
+	// Its latest refusal in each project that has not served it since, of the last 7 days, newest first. Only the answer
+	// to a GET of one device has them. A device that was refused each time has no streams.
+	Refusals []usage.RefusedDevice `json:"refusals,omitempty"`
 }
 
 // Name is the label by which people know the device, an operator's first; "" if it has none.
@@ -157,7 +160,33 @@ func block(c *engine.Core, uuid [16]byte) error   { return c.BlockDevice(uuid, t
 func unblock(c *engine.Core, uuid [16]byte) error { return c.BlockDevice(uuid, false) }
 
 func (a *deviceAPI) showDevice(r *http.Request) (Device, error) {
-	return a.answerDevice(r, "", func(*engine.Core, [16]byte) error { return nil })
+	uuid, err := clientUUID(r)
+	if err != nil {
+		return Device{}, err
+	}
+	cat, err := a.catalog()
+	if err != nil {
+		return Device{}, err
+	}
+	var device *engine.DeviceView
+	var neverServed error
+	var refusals []usage.RefusedDevice
+	var wasRefused bool
+	err = a.read(r.Context(), cat, func(rd *usage.Reader) {
+		refusals, wasRefused = rd.RefusalsOf(uuid)
+		rd.Do(func(c *engine.Core) {
+			cat = c.Edit.Current()
+			if device, neverServed = c.Device(uuid); neverServed != nil && wasRefused {
+				device, neverServed = &engine.DeviceView{UUID: uuid, OwnLabel: c.RefusedLabel(uuid)}, nil
+			}
+		})
+	})
+	if err := cmp.Or(err, neverServed); err != nil {
+		return Device{}, err
+	}
+	view := deviceView(cat, device)
+	view.Refusals = refusals
+	return view, nil
 }
 
 func (a *deviceAPI) changeDevice(what string, change func(*engine.Core, [16]byte) error) rest.Handler {
@@ -198,8 +227,7 @@ func (a *deviceAPI) freeSeat(r *http.Request, in SeatToFree) (view Device, err e
 }
 
 // answerDevice changes a device, under a name for the audit, and answers with
-// what became of it. Devices are the decider's alone, so looking at one waits for
-// it like a change.
+// what became of it.
 func (a *deviceAPI) answerDevice(
 	r *http.Request, what string, change func(*engine.Core, [16]byte) error,
 ) (Device, error) {
@@ -234,9 +262,6 @@ func (a *deviceAPI) changed(
 		return view, err
 	}
 	view = deviceView(c.Edit.Current(), device)
-	if what == "" {
-		return view, nil
-	}
 	return view, a.record(c, r, what, uuid.String(), before, audited(view))
 }
 

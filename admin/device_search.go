@@ -219,8 +219,7 @@ func (a *deviceAPI) showHistory(r *http.Request) (RecordList, error) {
 }
 
 // projectsFor are the projects whose records are looked through: the one that the request
-// names, or those that the device came through. One that was refused each time came through
-// none.
+// names, or those that have served or refused the device.
 func (a *deviceAPI) projectsFor(r *http.Request, cat *catalog.Catalog, uuid license.UUID) (projects []*catalog.Project, err error) {
 	if id := r.URL.Query().Get("project"); id != "" {
 		p, err := cat.FindProject(id)
@@ -231,16 +230,18 @@ func (a *deviceAPI) projectsFor(r *http.Request, cat *catalog.Catalog, uuid lice
 	}
 	err = a.Do(r.Context(), func(c *engine.Core) error {
 		device, err := c.Device(uuid)
-		if err == nil {
-			projects = projectsOf(cat, device)
+		refusals := c.RefusalsOf(uuid)
+		if err != nil && len(refusals) == 0 {
+			return err
 		}
-		return err
+		projects = projectsOf(cat, orZero(device), refusals)
+		return nil
 	})
 	return projects, err
 }
 
-// projectsOf are the projects that a device came through.
-func projectsOf(cat *catalog.Catalog, d *engine.DeviceView) (projects []*catalog.Project) {
+// projectsOf are the projects that have served or refused a device.
+func projectsOf(cat *catalog.Catalog, d *engine.DeviceView, refusals []engine.Refusal) (projects []*catalog.Project) {
 	add := func(ordinal uint32) {
 		if p := numbered(cat.Projects, ordinal); p != nil && !slices.Contains(projects, p) {
 			projects = append(projects, p)
@@ -251,6 +252,9 @@ func projectsOf(cat *catalog.Catalog, d *engine.DeviceView) (projects []*catalog
 	}
 	for _, s := range d.Seats {
 		add(s.Project)
+	}
+	for _, refusal := range refusals {
+		add(refusal.Project)
 	}
 	return projects
 }

@@ -50,6 +50,7 @@
 //   - vendor: trusted vendor keys, activation by code, and the daily contact
 //   - item: items, their words, their seats and their disputed use
 //   - project: projects, their license keys and passwords
+//   - configuration: all projects and alert settings as one document, and the plan that applies it
 //   - device: devices, device licenses, and the use of each device
 //   - stats: statistics, records, reports and usage statements
 //   - alert: the settings of alerts, their evaluation and delivery

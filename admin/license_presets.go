@@ -28,8 +28,8 @@ import (
 const presetFilesMax = 10_000
 
 // eachFile reads the files of the settings, and notes what apply says of each.
-func (p *presets) eachFile(note func(source string, err error), apply func(text []byte) error) {
-	for _, setting := range p.Presets.LicenseFiles {
+func (p Presets) eachFile(note func(source string, err error), apply func(text []byte) error) {
+	for _, setting := range p.LicenseFiles {
 		paths, err := filesAt(setting)
 		note(setting, err)
 		for _, path := range paths {
@@ -68,11 +68,8 @@ func (p *presets) applyText(ctx context.Context, text []byte, online bool) error
 	if p.settled[hash] {
 		return nil
 	}
-	if _, err := license.ParseUnverified(text); err != nil {
-		link, _ := textfile.Decode(text) // if no link is found, readLicense reports the encoding
-		if _, err := vendorapi.ParseLink(link, ""); err == nil {
-			return p.applyLink(ctx, link, online)
-		}
+	if link, _ := linkIn(text); link != "" { // readLicense reports the fault of any other text
+		return p.applyLink(ctx, link, online)
 	}
 	file, err := p.readLicense(ctx, text, "")
 	if err := cmp.Or(err, p.confirm(file.newKey)); err != nil {
@@ -88,6 +85,18 @@ func (p *presets) applyText(ctx context.Context, text []byte, online bool) error
 	}
 	p.settled[hash] = err == nil
 	return err
+}
+
+// linkIn returns the activation link of a file, or "" for a license file. The error is for a text that is neither.
+func linkIn(text []byte) (link string, err error) {
+	if _, err = license.ParseUnverified(text); err == nil {
+		return "", nil
+	}
+	link, _ = textfile.Decode(text)
+	if _, notLink := vendorapi.ParseLink(link, ""); notLink != nil {
+		return "", err
+	}
+	return link, nil
 }
 
 // confirm refuses a new key that the setting trust does not name.

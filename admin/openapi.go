@@ -74,7 +74,7 @@ var devicesQuery = deviceFilterQuery.With(
 
 var historyQuery = rest.Query{
 	rest.Param("days", "How many days to look back, including today, 1 to 36; default: 35."),
-	rest.Param("project", "Only this project, by its id or name; required for a device that was never served."),
+	rest.Param("project", "Only this project, by its id or name; default: those that have served or refused the device."),
 }
 
 var itemsQuery = rest.Query{

@@ -33,6 +33,10 @@ func (a *projectAPI) routes() []route {
 			Status: 201, Summary: "Create a project"},
 		{Method: "GET", Path: "/api/v1/projects/{id}", Needs: access.ScopeRead, Handler: rest.Gives(a.showProject),
 			Summary: "Show a project"},
+		{Method: "PUT", Path: "/api/v1/projects/{id}", Needs: access.ScopeWrite, Handler: rest.JSON(a.putProject),
+			Query:     rest.Query{rest.Param("new", "With true, an existing project is an error.")},
+			MayCreate: true, Bulk: allowLimit,
+			Summary: "Create or replace a whole project; missing settings get their defaults, and the password stays"},
 		{Method: "PATCH", Path: "/api/v1/projects/{id}", Needs: access.ScopeWrite, Handler: rest.JSON(a.editProject),
 			Summary: "Edit a project; missing fields keep their values", Bulk: allowLimit},
 		{Method: "DELETE", Path: "/api/v1/projects/{id}", Needs: access.ScopeWrite, Handler: rest.Does(a.deleteProject),
@@ -54,7 +58,9 @@ type Project struct {
 	// The license keys of other projects give access to this one, since it needs no password [PRJ-8].
 	OpenToOthers bool `json:"openToOthers,omitempty"`
 	NoPassword   bool `json:"noPassword,omitempty"` // the operator has chosen to have no session password
-	// Until when the replaced password is still accepted [PRJ-3].
+	// The replaced passwords that are still accepted, the newest first [PRJ-3].
+	OldPasswords []OldPassword `json:"oldPasswords,omitempty"`
+	// Until when the newest of the old passwords is accepted.
 	OldPasswordUntil time.Time  `json:"oldPasswordUntil,omitzero"`
 	Validation       Validation `json:"validation"` // which applications may use the project
 	// The reserves and caps that were set for its items [PRJ-7].
@@ -103,9 +109,17 @@ type ProjectChange struct {
 	Password *string `json:"password,omitempty"` // the session password; "" declares the project open
 	// How many seconds the old password stays valid; 0 ends all old passwords [PRJ-3].
 	PasswordGraceSeconds *int64 `json:"passwordGraceSeconds,omitempty"`
+	// The number of one old password that is refused from now on.
+	EndOldPassword *uint32 `json:"endOldPassword,omitempty"`
+	// True makes it the organization's default project; a PATCH with false is refused.
+	Default *bool `json:"default,omitempty"`
+	// All its items as LicenseId/ItemId, in the order in which they serve [PRJ-6].
+	Items *[]string `json:"items,omitempty"`
+	// True gives the items their default order; a PATCH with false is refused.
+	DefaultOrder *bool    `json:"defaultOrder,omitempty"`
+	Shares       *[]Share `json:"shares,omitempty"` // replaces all reserves and caps of the project [PRJ-7]
 	// Which applications may use the project; it replaces all three lists.
 	Validation *Validation `json:"validation,omitempty"`
-	Shares     *[]Share    `json:"shares,omitempty"` // replaces all reserves and caps of the project [PRJ-7]
 	// True refuses all devices; false also takes the project out of the archive.
 	Disabled      *bool   `json:"disabled,omitempty"`
 	Archived      *bool   `json:"archived,omitempty"`      // true disables the project, and moves it into the archive
@@ -113,12 +127,6 @@ type ProjectChange struct {
 	// Whether applications may send a label; false deletes the labels that came through the project.
 	DeviceLabels *bool `json:"deviceLabels,omitempty"`
 	Borrowing    *bool `json:"borrowing,omitempty"` // whether seats may be borrowed; those that are borrowed stay so
-	// True makes it the organization's default project; false is refused.
-	Default *bool `json:"default,omitempty"`
-	// All its items as LicenseId/ItemId, in the order in which they serve [PRJ-6].
-	Items *[]string `json:"items,omitempty"`
-	// True goes back to the default order of items; false is refused.
-	DefaultOrder *bool `json:"defaultOrder,omitempty"`
 
 	// Allow is the whole list of labels, patterns such as anna@* or *@build-*, and client UUIDs. An empty one admits
 	// everyone; any other needs deviceLabels [USER-2].
@@ -143,7 +151,7 @@ func (a *shared) project(r *http.Request) (*catalog.Catalog, *catalog.Project, e
 	return cat, p, err
 }
 
-func (a *projectAPI) projectView(p *catalog.Project) Project {
+func projectView(p *catalog.Project, now int64) Project {
 	view := Project{
 		ID: p.ID, Name: p.Name, OrganizationID: p.Organization, Items: []string{}, DefaultOrder: !p.Custom,
 		PasswordSet: p.Password != "", Validation: validationView(p.Validation), Disabled: p.Disabled, Archived: p.Archived, NewDevicesMax: p.NewDevicesMax, DeviceLabels: p.DeviceLabels, Borrowing: !p.NoBorrowing, Default: p.Default, Created: words.UnixTime(p.Created),
@@ -153,34 +161,52 @@ func (a *projectAPI) projectView(p *catalog.Project) Project {
 		view.Items = append(view.Items, item.Name())
 	}
 	view.Shares = shareViews(p)
-	for _, old := range p.Old {
-		if until := words.UnixTime(old.Until); old.Until > a.now() && until.After(view.OldPasswordUntil) {
-			view.OldPasswordUntil = until
-		}
+	view.OldPasswords = oldPasswordViews(p, now)
+	if len(view.OldPasswords) > 0 {
+		view.OldPasswordUntil = view.OldPasswords[0].Until
 	}
 	return view
 }
 
-// shown is a project as an answer has it, with what follows from the other projects.
-func (a *projectAPI) shown(cat *catalog.Catalog, p *catalog.Project) Project {
-	view := a.projectView(p)
-	view.OpenToOthers = openToOthers(cat, p, a.now())
-	view.NoPassword = p.DeclaredOpen()
-	return view
+// shown returns projects as an answer has them, with what follows from the other projects and from the devices.
+func (a *projectAPI) shown(r *http.Request, cat *catalog.Catalog, projects ...*catalog.Project) ([]Project, error) {
+	views, now := make([]Project, len(projects)), a.now()
+	for i, p := range projects {
+		views[i] = projectView(p, now)
+		views[i].OpenToOthers, views[i].NoPassword = openToOthers(cat, p, now), p.DeclaredOpen()
+	}
+	return views, a.addPasswordUse(r.Context(), views, projects)
 }
 
-// audited is a project as the audit has it: a changed password shows by its
-// number alone.
-func (a *projectAPI) audited(p *catalog.Project) any {
-	view := a.projectView(p)
+// shownWithPassword returns one project as an answer has it.
+func (a *projectAPI) shownWithPassword(r *http.Request, cat *catalog.Catalog, p *catalog.Project) (Project, error) {
+	views, err := a.shown(r, cat, p)
+	a.secrets.addPasswords(r, views, []*catalog.Project{p})
+	return views[0], err
+}
+
+func (a *shared) audited(p *catalog.Project) any { return auditedProject(p, a.now()) }
+
+// auditedProject is a project as the audit has it, or nil for none. A changed password shows by its number alone.
+func auditedProject(p *catalog.Project, now int64) any {
+	if p == nil {
+		return nil
+	}
+	view := projectView(p, now)
 	view.Receipt = "" // it changes with each license file, which has its own entry
-	for i := range view.Shares {
-		view.Shares[i].Used = 0 // no setting
-	}
+	view.Shares = withoutUse(view.Shares)
 	return struct {
 		Project
 		PasswordGeneration uint32 `json:"passwordGeneration"`
 	}{view, p.Generation}
+}
+
+// withoutUse clears the field of shares that is no setting.
+func withoutUse(shares []Share) []Share {
+	for i := range shares {
+		shares[i].Used = 0
+	}
+	return shares
 }
 
 func (a *projectAPI) listProjects(r *http.Request) (ProjectList, error) {
@@ -196,12 +222,9 @@ func (a *projectAPI) listProjects(r *http.Request) (ProjectList, error) {
 	if err != nil {
 		return ProjectList{}, err
 	}
-	answer := ProjectList{Projects: make([]Project, 0, len(page)), Next: next}
-	for _, p := range page {
-		answer.Projects = append(answer.Projects, a.shown(cat, p))
-	}
-	a.secrets.addPasswords(r, answer.Projects, page)
-	return answer, nil
+	views, err := a.shown(r, cat, page...)
+	a.secrets.addPasswords(r, views, page)
+	return ProjectList{Projects: views, Next: next}, err
 }
 
 func (a *projectAPI) showProject(r *http.Request) (Project, error) {
@@ -210,9 +233,7 @@ func (a *projectAPI) showProject(r *http.Request) (Project, error) {
 		return Project{}, err
 	}
 	rest.Header(r).Set("ETag", projectTag(p))
-	view := []Project{a.shown(cat, p)}
-	a.secrets.addPasswords(r, view, []*catalog.Project{p})
-	return view[0], nil
+	return a.shownWithPassword(r, cat, p)
 }
 
 // projectTag names the state of a project: it changes with every edit of it.
@@ -248,9 +269,7 @@ func (a *projectAPI) createProject(r *http.Request, in NewProject) (Project, err
 	if err != nil {
 		return Project{}, err
 	}
-	view := []Project{a.shown(cat, p)}
-	a.secrets.addPasswords(r, view, []*catalog.Project{p})
-	return view[0], nil
+	return a.shownWithPassword(r, cat, p)
 }
 
 func (a *projectAPI) deleteProject(r *http.Request) error {
@@ -328,7 +347,7 @@ func (a *projectAPI) editProject(r *http.Request, in ProjectChange) (Project, er
 		if err != nil {
 			return err
 		}
-		if err := in.editAllowList(c, before, &edit); err != nil {
+		if err := in.allowDevice(c, before, &edit); err != nil {
 			return err
 		}
 		if after, err = c.EditProject(before.ID, edit); err != nil {
@@ -340,29 +359,23 @@ func (a *projectAPI) editProject(r *http.Request, in ProjectChange) (Project, er
 	if err != nil {
 		return Project{}, err
 	}
+	return a.answerChange(r, cat, before, after, &in)
+}
+
+// answerChange returns a project after a change, with its warnings. before is nil for a new project.
+func (a *projectAPI) answerChange(
+	r *http.Request, cat *catalog.Catalog, before, after *catalog.Project, in *ProjectChange,
+) (Project, error) {
 	rest.Header(r).Set("ETag", projectTag(after))
-	view := []Project{a.shown(cat, after)}
-	if before.Password != after.Password {
-		view[0].Warnings = append(view[0].Warnings, keysChanged("the license key of "+after.ID))
-	}
-	if names := after.Validation.Processes; len(names) > 0 && !slices.Equal(names, before.Validation.Processes) {
-		view[0].Warnings = append(view[0].Warnings, ProcessNamesNote)
-	}
-	if in.Validation != nil {
-		view[0].Warnings = append(view[0].Warnings, validationWarnings(after.Validation)...)
-	}
-	if in.Allow != nil {
-		view[0].Warnings = append(view[0].Warnings, a.allowWarnings(r.Context(), after)...)
-	}
-	if in.Shares != nil {
-		view[0].Warnings = append(view[0].Warnings, a.surplusWarnings(r.Context(), after)...)
-	}
+	views, err := a.shown(r, cat, after)
+	given := editedParts{in.Validation != nil, in.Allow != nil, in.Shares != nil}
+	views[0].Warnings = a.editWarnings(r.Context(), before, after, given)
 	if in.Password == nil { // else the caller knows it
-		a.secrets.addPasswords(r, view, []*catalog.Project{after})
+		a.secrets.addPasswords(r, views, []*catalog.Project{after})
 	} else if toPrograms(r) {
-		view[0].Password = after.Password
+		views[0].Password = after.Password
 	}
-	return view[0], nil
+	return views[0], err
 }
 
 // check refuses a change whose parts do not go together.
@@ -378,6 +391,8 @@ func (in *ProjectChange) check() error {
 			"a grace is for the password that is replaced; give the new password too, or 0 to end all graces")
 	case in.PasswordGraceSeconds != nil && (*in.PasswordGraceSeconds < 0 || *in.PasswordGraceSeconds > int64(web.DurationMax/time.Second)):
 		return invalid("passwordGraceSeconds", "a grace of %d seconds: expected 0 up to 100 years", *in.PasswordGraceSeconds)
+	case in.EndOldPassword != nil && *in.EndOldPassword == 0:
+		return invalid("endOldPassword", "old passwords have numbers from 1; give one of the project's old passwords")
 	case in.Default != nil && !*in.Default:
 		return invalid("default", "make another project the default instead: an organization keeps one")
 	case in.DefaultOrder != nil && !*in.DefaultOrder:
@@ -396,6 +411,10 @@ func (in *ProjectChange) edit(cat *catalog.Catalog) (catalog.ProjectEdit, error)
 	if in.PasswordGraceSeconds != nil {
 		edit.PasswordGrace, edit.EndGraces = *in.PasswordGraceSeconds, *in.PasswordGraceSeconds == 0
 	}
+	if in.Allow != nil {
+		edit.Allow = append([]string{}, *in.Allow...) // empty, not unchanged
+	}
+	edit.EndGrace = *orZero(in.EndOldPassword)
 	edit.Validation = (*catalog.Validation)(in.Validation)
 	if in.Validation != nil {
 		for i, domain := range in.Validation.Domains {

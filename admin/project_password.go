@@ -1,14 +1,17 @@
 package admin
 
 import (
+	"context"
 	"crypto/rand"
 	"encoding/base64"
+	"slices"
 	"time"
 
 	"muster/engine"
 	"muster/engine/catalog"
 	"muster/internal/problems"
 	"muster/internal/web"
+	"muster/internal/words"
 	"muster/license"
 )
 
@@ -47,9 +50,46 @@ func (a *shared) firstPassword(choice passwordChoice) string {
 	if f := choice.license; f != nil {
 		return a.DerivePassword("muster license password v1\x00" + f.Vendor + "\x00" + f.LicenseID)
 	}
+	return randomPassword()
+}
+
+func randomPassword() string {
 	var random [12]byte
 	rand.Read(random[:])
 	return base64.RawURLEncoding.EncodeToString(random[:])
+}
+
+// OldPassword is a replaced session password that is still accepted [PRJ-3].
+type OldPassword struct {
+	Number uint32    `json:"number"`         // identifies the password within its project
+	None   bool      `json:"none,omitempty"` // the project had no password, so a key without one is accepted
+	Until  time.Time `json:"until"`          // when its grace period ends
+	// The minute in which an application last used it; missing if none did since it was replaced.
+	LastUsed time.Time `json:"lastUsed,omitzero"`
+}
+
+func oldPasswordViews(p *catalog.Project, now int64) (views []OldPassword) {
+	for _, old := range slices.Backward(p.Old) {
+		if now < old.Until {
+			views = append(views, OldPassword{Number: old.Generation, None: old.Password == "", Until: words.UnixTime(old.Until)})
+		}
+	}
+	return views
+}
+
+// addPasswordUse adds the last use of each old password to the views of projects.
+func (a *shared) addPasswordUse(ctx context.Context, views []Project, projects []*catalog.Project) error {
+	if !slices.ContainsFunc(views, func(v Project) bool { return len(v.OldPasswords) > 0 }) {
+		return nil
+	}
+	return a.LicenseServer.Do(ctx, func(c *engine.Core) error {
+		for i, p := range projects {
+			for n, old := range views[i].OldPasswords {
+				views[i].OldPasswords[n].LastUsed = words.UnixTime(c.PasswordUsed(p.Ordinal, old.Number))
+			}
+		}
+		return nil
+	})
 }
 
 // openToOthers reports whether the license key of another project gives access to a project.

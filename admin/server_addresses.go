@@ -135,7 +135,7 @@ func (a *serverAPI) setAddresses(r *http.Request, in NewAddresses) (Addresses, e
 	if in.Addresses == nil {
 		return Addresses{}, web.Invalid("addresses", "addresses: give a list, such as [\"tcp://licenses.example.com:4808\"]; an empty one goes back to the default")
 	}
-	addresses, err := a.checkedAddresses(in.Addresses)
+	addresses, err := checkedAddresses(in.Addresses, a.DeviceAddr())
 	if err := cmp.Or(a.addressesAreFree(), err); err != nil {
 		return Addresses{}, err
 	}
@@ -160,25 +160,25 @@ func (a *serverAPI) setAddresses(r *http.Request, in NewAddresses) (Addresses, e
 	return answer, nil
 }
 
-// checkedAddresses completes and checks addresses that a person wrote.
-func (a *shared) checkedAddresses(typed []string) ([]string, error) {
+// checkedAddresses completes and checks addresses that a person wrote. listen is where devices are served.
+func checkedAddresses(typed []string, listen string) ([]string, error) {
 	addresses := make([]string, len(typed))
 	for i := range typed {
-		addresses[i] = a.completed(typed[i])
+		addresses[i] = completed(typed[i], listen)
 	}
 	return addresses, checkAddresses(addresses)
 }
 
 // completed adds tcp:// to an address without a transport, and the port of devices to one of TCP or UDP without a
 // port. What would still be wrong stays as it was typed, for the refusal.
-func (a *shared) completed(typed string) string {
+func completed(typed, listen string) string {
 	transport, place, given := strings.Cut(typed, "://")
 	if !given {
 		transport, place = "tcp", typed
 	}
 	lacksPort := !strings.Contains(place, ":") || strings.HasSuffix(place, "]")
 	if lacksPort && (transport == "tcp" || transport == "udp") {
-		_, port, _ := net.SplitHostPort(a.DeviceAddr())
+		_, port, _ := net.SplitHostPort(listen)
 		place += ":" + port
 	}
 	if whole := transport + "://" + place; addressFault(whole) == "" {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"net/http/httptest"
+	"net/netip"
 	"strings"
 	"testing"
 
@@ -110,10 +111,10 @@ func TestMetrics(t *testing.T) { // [STAT-3]
 	}
 	err := b.Do(context.Background(), func(c *engine.Core) error {
 		for range 3 {
-			c.Deny(1, 120, 0, [16]byte{})
+			c.Deny(1, 120, netip.Addr{}, [16]byte{})
 		}
-		c.Deny(0, 101, 0, [16]byte{})
-		c.Deny(77, 101, 0, [16]byte{}) // a project that the catalog does not have
+		c.Deny(0, 101, netip.Addr{}, [16]byte{})
+		c.Deny(77, 101, netip.Addr{}, [16]byte{}) // a project that the catalog does not have
 		return nil
 	})
 	if err != nil {

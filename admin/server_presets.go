@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"muster/admin/vendorapi"
 	"muster/engine"
 	"muster/internal/web"
 )
@@ -53,6 +54,27 @@ type presets struct {
 
 func (p Presets) isZero() bool { return len(p.LicenseFiles)+len(p.Links)+len(p.Addresses) == 0 }
 
+// Check returns the faults that show without a server. It does not verify signatures, and contacts no vendor.
+func (p Presets) Check() error {
+	var faults []error
+	note := func(source string, err error) {
+		if err != nil {
+			faults = append(faults, fmt.Errorf("%s: %w", source, err))
+		}
+	}
+	_, err := checkedAddresses(p.Addresses, ":1") // any port will do
+	note("device-address", err)
+	p.eachFile(note, func(text []byte) error {
+		_, err := linkIn(text)
+		return err
+	})
+	for i, link := range p.Links {
+		_, err := vendorapi.ParseLink(link, "")
+		note(fmt.Sprintf("activation-link %d", i+1), err)
+	}
+	return errors.Join(faults...)
+}
+
 // ApplyPresets imports the license files of the settings and sets their addresses. It contacts no vendor.
 func (a *Admin) ApplyPresets(ctx context.Context) { a.presets.apply(ctx, false) }
 
@@ -91,7 +113,7 @@ func (p *presets) apply(ctx context.Context, online bool) bool {
 		}
 	}
 	note("device-address", p.applyAddresses(ctx))
-	p.eachFile(note, func(text []byte) error { return p.applyText(ctx, text, online) })
+	p.Presets.eachFile(note, func(text []byte) error { return p.applyText(ctx, text, online) })
 	for i, link := range p.Presets.Links {
 		note(fmt.Sprintf("activation-link %d", i+1), p.applyLink(ctx, link, online))
 	}
@@ -127,7 +149,7 @@ func (p *presets) applyAddresses(ctx context.Context) error {
 	if len(p.Presets.Addresses) == 0 {
 		return nil
 	}
-	addresses, err := p.checkedAddresses(p.Presets.Addresses)
+	addresses, err := checkedAddresses(p.Presets.Addresses, p.DeviceAddr())
 	if err != nil || !p.isReady() || slices.Equal(p.Catalog().Addresses, addresses) {
 		return err
 	}

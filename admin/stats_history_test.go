@@ -3,6 +3,7 @@ package admin
 import (
 	"io"
 	"net/http"
+	"net/netip"
 	"strings"
 	"testing"
 
@@ -39,7 +40,7 @@ func (b *bed) tableHas(path, want string) {
 func (b *bed) deny(times int) {
 	_ = b.Do(b.t.Context(), func(c *engine.Core) error {
 		for range times {
-			c.Deny(1, 102, 0, [16]byte{})
+			c.Deny(1, 102, netip.Addr{}, [16]byte{})
 		}
 		return nil
 	})

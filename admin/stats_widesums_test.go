@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"net/netip"
 	"reflect"
 	"testing"
 	"time"
@@ -16,7 +17,7 @@ func TestSumsOfManyProjects(t *testing.T) {
 	for range rounds {
 		_ = b.Do(t.Context(), func(c *engine.Core) error {
 			for p := range uint32(projects) {
-				c.Deny(p, engine.NoRoom, 0, [16]byte{})
+				c.Deny(p, engine.NoRoom, netip.Addr{}, [16]byte{})
 			}
 			return nil
 		})

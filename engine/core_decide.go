@@ -18,7 +18,7 @@ type Decision struct {
 	// Greeted says that the request came by the connection on which its ticket was given
 	// out, so it can't be a recorded one.
 	Greeted bool
-	// Client is where a check-in comes from, for items that serve some networks only.
+	// Client is the source of the request, for items that serve some networks only, and for the log.
 	Client netip.Addr
 	Reply  Reply
 	// shown is the generation + 1 of the stream whose token a check-in has shown, 0: it has shown none.
@@ -132,6 +132,9 @@ func (c *Core) decide(d *Decision) {
 		c.decideForModule(d)
 		return
 	}
+	if p := c.catalog.ProjectAt(d.Project); p != nil && d.Generation != p.Generation {
+		c.noteOldPassword(p, d.Generation)
+	}
 	switch d.Request.Kind {
 	case protocol.KindReport, protocol.KindReportReceipt:
 		if len(d.Request.Position) > 0 {
@@ -143,6 +146,7 @@ func (c *Core) decide(d *Decision) {
 		c.report(d)
 	case protocol.KindCheckIn:
 		c.checkIn(d)
+		c.traceCheckIn(d)
 	case protocol.KindRelease:
 		c.release(d)
 	case protocol.KindProbe:
@@ -168,7 +172,7 @@ func (c *Core) decideForModule(d *Decision) {
 // refuse answers with a code and records the denial [STAT-4].
 func (c *Core) refuse(d *Decision, code protocol.Code, item *catalog.Item, stream uint32) {
 	c.answerRefused(d, code, item, stream)
-	c.Deny(d.Project, code, d.Reply.Detail.Item, d.Request.UUID)
+	c.denyRequest(d, shortage{code: code})
 }
 
 // answerRefused answers with a code. stream is 0 when the device has none.

@@ -23,6 +23,7 @@ const (
 	spanItemDenials    = 9  // like spanDenials, by project and item
 	spanShortages      = 10 // distinct devices that found no room: see stats_shortages.go
 	spanDisputedModule = 11 // undecided counts of a day and a module: see scan_ceiling.go
+	spanPasswordUse    = 12 // module is the generation of an old password: see stats_passwords.go
 	spanSeries         = 256
 )
 

@@ -66,7 +66,7 @@
 //
 // The first word of a file's name is its subject.
 //
-//   - core: the core and its parts, its tables, its clock, and where a request begins (core_decide.go)
+//   - core: the core and its parts, its tables, its clock, its trace for the log, and where a request begins (core_decide.go)
 //   - rows: the layout of rows, the limits of the tables, and which rows a full table reuses
 //   - effect: what the journal holds
 //   - stream: which stream a request continues, and how a revision reaches it (stream_recall.go)
@@ -79,7 +79,7 @@
 //   - queue: devices that wait for a seat, and the seats that are kept for them
 //   - loan: seats that are held without contact, by borrowing or by a device license
 //   - device: what operators read and change of single devices
-//   - stats: statistics, records, demand, refusals and use by device
+//   - stats: statistics, records, demand, refusals, use by device, and the last use of old passwords
 //   - ledger: the ledger, usage statements, and other copies of the server's data
 //   - cluster: epochs, upgrades node by node, and the counts of a part that was cut off
 //

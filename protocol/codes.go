@@ -80,9 +80,12 @@ var codeNames = map[Code]string{
 }
 
 // String returns the code's short name with its number.
-func (c Code) String() string {
+func (c Code) String() string { return fmt.Sprintf("%d %s", uint16(c), c.Text()) }
+
+// Text returns the name of a code, without its number.
+func (c Code) Text() string {
 	if name, ok := codeNames[c]; ok {
-		return fmt.Sprintf("%d %s", uint16(c), name)
+		return name
 	}
-	return fmt.Sprintf("%d unknown code", uint16(c))
+	return "unknown code"
 }

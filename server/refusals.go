@@ -93,5 +93,6 @@ func (s *Server) lookAtDecided(project uint32, code engine.Code, times uint64) {
 	case protocol.SeatFreed, protocol.ClientBlocked, protocol.ProjectDisabled, protocol.NotAllowed:
 		level = slog.LevelInfo // as the operator wanted it
 	}
-	s.Notices.Tell(level, "refused "+id+" "+code.String(), more, "devices were refused; \"muster records PROJECT denials\" lists them, and \"muster help CODE\" has the remedy", "project", id, "code", code.String())
+	s.Notices.Tell(level, "refused "+id+" "+code.String(), more, "devices were refused; \"muster records PROJECT denials\" lists them, and \"muster help CODE\" has the remedy",
+		append([]any{"project", id}, codeFields(code)...)...)
 }

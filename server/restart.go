@@ -38,6 +38,7 @@ func (s *Server) end(cause error) error {
 	s.Decider.Between(func(*decider.Cycle) error { return cause })
 	<-s.Decider.Done()
 	s.stopDisk()
+	s.decisions.stop()
 	err := errors.Join(within(s.Plane.Pause), within(s.closeHTTP), within(s.Port.Stop))
 	s.Service.Close()
 	if s.Replica != nil {

@@ -14,6 +14,7 @@ import (
 	"muster/engine/decider"
 	"muster/engine/front"
 	"muster/engine/session"
+	"muster/internal/build"
 	"muster/internal/notices"
 	"muster/internal/problems"
 	"muster/server/adminserver"
@@ -33,11 +34,12 @@ type Server struct {
 	Fingerprint string
 	Fresh       bool // the data directory was made by this start
 
-	config   Config
-	watching watching
-	refused  refusals
-	failed   chan error // the server can't go on
-	again    chan error // it has to start again, see RestartError
+	config    Config
+	watching  watching
+	refused   refusals
+	decisions *decisionLog
+	failed    chan error // the server can't go on
+	again     chan error // it has to start again, see RestartError
 
 	storedCorrection time.Duration // see clock.go
 }
@@ -63,7 +65,7 @@ func Listen(config Config) (*Server, error) {
 	s := &Server{config: config, failed: make(chan error, 1), again: make(chan error, 4)}
 	s.Data, s.Log, s.Notices = config.Data, config.Log, notices.New(config.Log)
 	s.Clock = decider.NewClock(config.Now, config.Boot, config.Log)
-	s.Started = s.Now()
+	s.Started, s.decisions = s.Now(), newDecisionLog(config.Log)
 	if err := s.listen(); err != nil {
 		s.abandon()
 		config.AdminPorts.Close()
@@ -144,7 +146,7 @@ func (s *Server) Recover() error {
 		Core: engine.Config{
 			Server: s.Identity.Public, Trusted: s.config.Trusted, TokenKey: s.Identity.TokenKey,
 			DevicesMax: s.config.DevicesMax, CountersMax: s.config.CountersMax, RecordsMax: s.config.RecordsMax,
-			LeaseMaxSeconds: s.config.LeaseMaxSeconds,
+			LeaseMaxSeconds: s.config.LeaseMaxSeconds, Trace: s.decisions.trace(),
 		},
 		Log: s.Log, SegmentBytes: s.config.SegmentBytes, Unsynced: s.config.BulkLoad,
 		Alone: s.Replica != nil && s.Replica.Alone(),
@@ -172,9 +174,11 @@ func (s *Server) Recover() error {
 		cycle.Replicated = true
 	}
 	s.Decider = decider.New(decider.Config{Log: s.Log, Fronts: s.config.Fronts + s.config.Loops + s.config.UDPLoops, Cycle: cycle})
-	s.Log.Log(context.Background(), s.routineLevel(), "state recovered", "index", store.Journal.LastIndex(),
-		"devices", store.Core.Streams(), "took", time.Since(began).Round(time.Millisecond).String())
+	s.Log.Info("server started", "version", build.Version(), "uuid", s.Identity.Public.UUID().String(),
+		"listen", s.Port.Addr(), "index", store.Journal.LastIndex(), "devices", store.Core.Streams(),
+		"took", time.Since(began).Round(time.Millisecond).String())
 	s.Service.Attach(store.Core, s.Decider)
+	s.decisions.start(s.Decider.Stats.Uncounted.Load)
 	go s.Decider.Run()
 	s.watchProblems(s.discardedProblem)
 	s.watchProblems(s.licenseProblems)
@@ -354,6 +358,7 @@ func (s *Server) Close() error {
 		s.Replica.HandOver(0)
 	}
 	stopped := s.Decider.Stop()
+	s.decisions.stop()
 	if errors.Is(stopped, cluster.ErrInDoubt) || errors.Is(stopped, cluster.ErrNotLeader) { // the disk is sound
 		s.Log.Warn("the cluster did not confirm the last change: it is in doubt until the next start")
 		stopped = nil
@@ -376,6 +381,7 @@ func (s *Server) Close() error {
 // abandon gives back what a start took, without another write to the state.
 func (s *Server) abandon() {
 	s.stopDisk()
+	s.decisions.stop()
 	if s.Plane != nil {
 		_ = within(s.Plane.Close)
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io/fs"
 	"math/rand/v2"
+	"net/netip"
 	"path/filepath"
 	"testing"
 	"time"
@@ -39,7 +40,7 @@ func (b *bed) deny(n int) {
 	b.t.Helper()
 	b.Core.Begin(time.Now().UnixNano(), b.Journal.Buffer())
 	for i := range n {
-		b.Core.Deny(0, protocol.NoSuchProject, 0, protocol.UUID{byte(i)})
+		b.Core.Deny(0, protocol.NoSuchProject, netip.Addr{}, protocol.UUID{byte(i)})
 	}
 	if _, err := b.Journal.Append(engine.EntryKind, 0, b.Core.UnixNano(), b.Core.Close()); err != nil {
 		b.t.Fatal(err)

@@ -28,7 +28,6 @@ import (
 	"muster/engine"
 	"muster/engine/catalog"
 	"muster/internal/chain"
-	"muster/internal/words"
 )
 
 const (
@@ -65,29 +64,16 @@ func (l *Log) Write(c *engine.Core, who, what, target string, before, after any)
 }
 
 func (l *Log) append(c *engine.Core, e chain.Entry, before, after any) (*chain.Entry, error) {
-	if err := l.find(c); err != nil {
+	batch, err := l.Begin(c)
+	if err != nil {
 		return nil, err
 	}
-	e.Time = words.UnixTime(c.Unix())
-	line, next, err := l.head.Append(e, before, after)
-	if err != nil {
-		return nil, fmt.Errorf("audit: %w", err)
-	}
+	line, err := batch.Add(e, before, after)
 	if line == nil {
-		return nil, nil
-	}
-	entry, err := chain.ReadLine(line)
-	if err != nil {
 		return nil, err
 	}
-	key := keyOf(next.Number)
-	c.PutObject(key, append(bytes.Clone(c.Object(key)), append(line, '\n')...))
-	l.head = next
-	if key.ID-l.first >= l.kept {
-		c.PutObject(catalog.ObjectKey{Kind: catalog.ObjectAudit, ID: l.first}, nil)
-		l.first++
-	}
-	return entry, nil
+	batch.Write()
+	return chain.ReadLine(line)
 }
 
 // Forget drops the remembered end of the chain: another node has written. It is for
@@ -247,7 +233,8 @@ var Deeds = map[string]string{
 	"alerts.portal": "set the address of links in", "alerts.monthly": "changed the monthly reports of", "alerts.test": "sent a test of", "alerts.message": "sent the message",
 	"cluster.init": "made a cluster of the server with node", "cluster.invite": "invited a node to the", "cluster.remove": "removed the node", "cluster.address": "set the address of the node",
 	"cluster.transfer": "transferred the lead to the node", "cluster.wait": "set how long a main waits in the", "cluster.alone": "promoted or recovered a node of the", "cluster.import": "brought in the reports of the node",
-	"device.block": "blocked the device", "device.unblock": "unblocked the device", "device.license": "issued a license for the device",
+	"configuration.apply": "applied a configuration to the",
+	"device.block":        "blocked the device", "device.unblock": "unblocked the device", "device.license": "issued a license for the device",
 	"device.remove": "removed the device", "device.clear-clone": "cleared the clone", "device.free-seat": "freed a seat of the device", "device.reject-use": "rejected what was reported by the device", "device.label": "labelled the device",
 	"item.disputed":       "settled what was disputed of the item",
 	"license-file.import": "imported the license", "project.create": "made the project", "project.key": "read the license key or password of", "project.edit": "changed the project", "project.delete": "deleted the project", "license-file.edit": "archived or listed the license",

@@ -225,17 +225,11 @@ type refusal struct {
 }
 
 // refusalOf is a device's latest refusal, nil if it was served since.
-func (x *pageRequest) refusalOf(uuid string) (*refusal, error) {
-	var list admin.RefusedDevices
-	if err := x.api.Get("refused-devices"+pages.Query("search", uuid), &list); err != nil {
-		return nil, err
+func refusalOf(d *admin.Device) *refusal {
+	if len(d.Refusals) == 0 {
+		return nil
 	}
-	for _, d := range list.Devices {
-		if strings.EqualFold(d.Device, uuid) { // the search also finds labels
-			return &refusal{d, helpFor(&d.Record)}, nil
-		}
-	}
-	return nil, nil
+	return &refusal{d.Refusals[0], helpFor(&d.Refusals[0].Record)}
 }
 
 // helpFor is where an operator mends what a device is refused for.
@@ -265,13 +259,15 @@ func showDevice(x *pageRequest) error {
 	var d admin.Device
 	path := pages.At("devices", x.R.PathValue("uuid"))
 	err := x.api.Get(path, &d)
-	if p := pages.ProblemIn(err); p != nil && p.Status == http.StatusNotFound && x.R.URL.Query().Has("project") {
-		return x.showRefused(path)
+	p := pages.ProblemIn(err)
+	onlyInRecords := p != nil && p.Status == http.StatusNotFound && x.R.URL.Query().Has("project")
+	if onlyInRecords || err == nil && len(d.Streams) == 0 {
+		return x.showRefused(path, refusalOf(&d))
 	}
 	if err != nil {
 		return err
 	}
-	data := devicePage{Row: deviceRowOf(d)}
+	data := devicePage{Row: deviceRowOf(d), Refused: refusalOf(&d)}
 	for _, s := range d.Streams {
 		data.Clone = data.Clone || s.Clone
 	}
@@ -291,9 +287,6 @@ func showDevice(x *pageRequest) error {
 	}
 	data.Charged = data.Use.charged(items) ||
 		slices.ContainsFunc(history.Records, func(r admin.Record) bool { return charged(&r, items) })
-	if data.Refused, err = x.refusalOf(d.UUID.String()); err != nil {
-		return err
-	}
 	return x.Show("device", "Device "+cmp.Or(d.Name(), d.UUID.String()), &data)
 }
 
@@ -309,17 +302,14 @@ type refusedPage struct {
 
 // showRefused shows what a device asked for that was refused each time: the server keeps
 // nothing else of it.
-func (x *pageRequest) showRefused(path string) (err error) {
+func (x *pageRequest) showRefused(path string, refused *refusal) (err error) {
 	var history admin.RecordList
 	if err := x.api.Get(path+"/history"+pages.Query("project", x.R.URL.Query().Get("project")), &history); err != nil {
 		return err
 	}
-	data := refusedPage{UUID: x.R.PathValue("uuid"), Label: history.Label, KnownFrom: history.KnownFrom}
+	data := refusedPage{UUID: x.R.PathValue("uuid"), Label: history.Label, KnownFrom: history.KnownFrom, Refused: refused}
 	data.History = history.Records
 	if data.Use, err = x.ownUse(data.UUID); err != nil {
-		return err
-	}
-	if data.Refused, err = x.refusalOf(data.UUID); err != nil {
 		return err
 	}
 	return x.Show("refused", "Device "+cmp.Or(data.Label, data.UUID), &data)

@@ -1,6 +1,7 @@
 package portal
 
 import (
+	"net/netip"
 	"testing"
 
 	"muster/admin/access"
@@ -17,7 +18,7 @@ func TestPagesOfFullTables(t *testing.T) {
 		b.Time = b.Time.AddDate(0, 0, 1)
 		_ = b.Do(t.Context(), func(c *engine.Core) error {
 			for n := range 1000 {
-				c.Deny(1, 102, 0, [16]byte{2, byte(n)})
+				c.Deny(1, 102, netip.Addr{}, [16]byte{2, byte(n)})
 			}
 			return nil
 		})

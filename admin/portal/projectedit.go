@@ -278,9 +278,15 @@ func setPassword(x *pageRequest) error {
 	})
 }
 
-// endGrace makes all earlier session passwords invalid [PRJ-3].
+// endGrace makes one old session password invalid [PRJ-3].
 func endGrace(x *pageRequest) error {
 	return x.editProject("password", func() (admin.ProjectChange, error) {
-		return admin.ProjectChange{PasswordGraceSeconds: new(int64)}, nil
-	}, func(*admin.Project) string { return "Only the present license key works now." })
+		number, _ := strconv.ParseUint(x.R.PostForm.Get("number"), 10, 32) // the API refuses a faulty one
+		return admin.ProjectChange{EndOldPassword: new(uint32(number))}, nil
+	}, func(after *admin.Project) string {
+		if len(after.OldPasswords) > 0 {
+			return "That old password is refused now. The other old passwords are still valid."
+		}
+		return "Only the present license key works now."
+	})
 }

@@ -212,10 +212,16 @@ func TestSessionPassword(t *testing.T) { // [PRJ-3]
 	v.post(path, "password", strings.Repeat("p", 129), "grace", "0").has(`id="password-password-error"`)
 	v.done(path, "password", "hush hush", "grace", "0").has("The session password is set", "The license key of "+project+" changed")
 	g := v.done(path, "password", "quiet now", "grace", "86400")
-	g.has("The old password is valid until 24 Nov 2026, 12:00:00")
+	g.has("Old password 3</strong> is valid until 24 Nov 2026, 12:00:00", "No application has used it")
 	g.lacks("hush hush", "quiet now")
-	g.has("End it now")
-	v.done("/projects/"+project+"/end-grace").lacks("The old password is valid until", "End it now")
+	v.done(path, "password", "a third one", "grace", "3600").has(
+		"Old password 3</strong> is valid until 24 Nov 2026, 12:00:00",
+		"Old password 4</strong> is valid until 23 Nov 2026, 13:00:00")
+	end := "/projects/" + project + "/end-grace"
+	g = v.done(end, "number", "3")
+	g.has("Old password 4", "The other old passwords are still valid")
+	g.lacks("Old password 3")
+	v.done(end, "number", "4").lacks("Old password", "End it now")
 	v.done(path, "do", "remove", "grace", "0").has("has no session password now")
 	if p := b.projectView(project); p.PasswordSet {
 		t.Error("the password is still set")

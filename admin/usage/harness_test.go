@@ -2,6 +2,7 @@ package usage
 
 import (
 	"fmt"
+	"net/netip"
 	"net/url"
 	"slices"
 	"strings"
@@ -306,7 +307,7 @@ func (s *site) denyHandshakes(n int) {
 	project := s.project("lab").Ordinal
 	s.do(func(c *engine.Core) error {
 		for range n {
-			c.Deny(project, protocol.WrongPassword, 0, [16]byte{})
+			c.Deny(project, protocol.WrongPassword, netip.Addr{}, [16]byte{})
 		}
 		return nil
 	})

@@ -37,9 +37,8 @@ type RefusedDevice struct {
 // Refused lists up to limit devices that are refused, and whose label or UUID contains a text.
 func (r *Reader) Refused(scope engine.Scope, search string, limit int) RefusedDevices {
 	search = strings.ToLower(strings.TrimSpace(search))
-	list, knownFrom := r.refusals(scope, engine.DayPeriod(r.today()-engine.RefusalDays+1).Start())
-	list = slices.DeleteFunc(list, func(x engine.Refusal) bool { return x.Served })
-	slices.SortStableFunc(list, func(a, b engine.Refusal) int { return cmp.Compare(b.Time, a.Time) })
+	list, knownFrom := r.refusals(scope, r.refusedSince())
+	list = r.current(list)
 	answer := RefusedDevices{Days: engine.RefusalDays, Devices: []RefusedDevice{}, KnownFrom: dayText(knownFrom)}
 	for i := range list {
 		switch {
@@ -51,6 +50,32 @@ func (r *Reader) Refused(scope engine.Scope, search string, limit int) RefusedDe
 		}
 	}
 	return answer
+}
+
+// RefusalsOf returns the entries of [Reader.Refused] for one device. known reports whether it has an older one, too.
+func (r *Reader) RefusalsOf(uuid [16]byte) (current []RefusedDevice, known bool) {
+	var list []engine.Refusal
+	r.Do(func(c *engine.Core) { list = c.RefusalsOf(uuid) })
+	known = len(list) > 0
+	for _, x := range r.current(list) {
+		if r.cat.ProjectAt(x.Project) != nil { // it may be newer than the reader's catalog
+			current = append(current, r.refusedView(&x))
+		}
+	}
+	return current, known
+}
+
+// refusedSince is the unix second from which a refusal is current.
+func (r *Reader) refusedSince() int64 {
+	return engine.DayPeriod(r.today() - engine.RefusalDays + 1).Start()
+}
+
+// current keeps the refusals that are recent, and whose device was not served since, newest first.
+func (r *Reader) current(list []engine.Refusal) []engine.Refusal {
+	since := r.refusedSince()
+	list = slices.DeleteFunc(list, func(x engine.Refusal) bool { return x.Served || x.Time < since })
+	slices.SortStableFunc(list, func(a, b engine.Refusal) int { return cmp.Compare(b.Time, a.Time) })
+	return list
 }
 
 // isCalled says whether a device's label or UUID contains a text in lower case.

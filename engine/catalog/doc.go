@@ -18,6 +18,9 @@
 // change. So an edit's cost depends only on what it touches. Slow work, such
 // as verifying a license file, is done before: see [Catalog.ParseLicense].
 //
+// An edit can't be taken back. Several edits of projects that must succeed together are made in an [Edit.Draft], whose
+// [Edit.Revisions] are then stored.
+//
 // The words: a license file has items; an item has terms, which its file says, and
 // an ordinal, which is its number on this server for ever; a project opens items in
 // a usage order; a share is a project's part of an item's quota.

@@ -39,6 +39,19 @@ func (c *Catalog) renewedProject(f *license.File) (*Project, error) {
 		"to the other projects that need them", f.LicenseID, len(ids), ids[0], ids[1])
 }
 
+// Renewals returns the items of a project that a new list lacks, that renew an item of that list, and that have not
+// ended at a unix second.
+func (c *Catalog) Renewals(p *Project, list []uint32, now int64) []*Item {
+	listed := &Project{}
+	for _, ordinal := range list {
+		listed.Items = append(listed.Items, c.ItemAt(ordinal))
+	}
+	return filter(p.Items, func(i *Item) bool {
+		return !slices.Contains(list, i.Ordinal) && !i.Removed && now < i.End() &&
+			listed.awaits(i.License.File.Vendor, &i.Item)
+	})
+}
+
 // awaits says whether the project has an item's product, and all of that ends by about the item's start.
 func (p *Project) awaits(vendor string, next *license.Item) bool {
 	end := int64(0)

@@ -3,6 +3,7 @@ package decider
 import (
 	"crypto/ed25519"
 	"errors"
+	"net/netip"
 	"testing"
 	"time"
 
@@ -70,7 +71,7 @@ func TestCheckpointTakesItsTime(t *testing.T) {
 		y := NewCycle(CycleConfig{Core: core, Journal: journal, Checkpoint: written, Now: func() int64 { return now.UnixNano() }})
 		for p := range uint32(pages) { // each project has records of its own
 			y.begin()
-			core.Deny(p+1, protocol.NoSuchProject, 0, protocol.UUID{})
+			core.Deny(p+1, protocol.NoSuchProject, netip.Addr{}, protocol.UUID{})
 			y.commit()
 		}
 		y.beginCheckpoint()

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"net/netip"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -42,6 +43,7 @@ type denial struct {
 	project uint32
 	code    protocol.Code
 	client  protocol.UUID
+	source  netip.Addr
 }
 
 // ErrStopping is returned for an edit that was not made, because the decider ended.
@@ -146,8 +148,8 @@ func (d *Decider) Do(ctx context.Context, f func(*engine.Core) error) error {
 // that anyone builds on, so its answer does not wait for the disk, and a flood of
 // them makes few batches of its own. It never waits: of more than the disk bears some
 // are only counted in Stats.Uncounted.
-func (d *Decider) Deny(project uint32, code protocol.Code, client []byte) {
-	x := denial{project: project, code: code}
+func (d *Decider) Deny(project uint32, code protocol.Code, client []byte, source netip.Addr) {
+	x := denial{project: project, code: code, source: source}
 	copy(x.client[:], client)
 	select {
 	case d.denials <- x:
@@ -276,7 +278,7 @@ func (d denials) Decide(y *Cycle) {
 	for range denialsMax {
 		select {
 		case x := <-d.denials:
-			y.core.Deny(x.project, x.code, 0, x.client)
+			y.core.Deny(x.project, x.code, x.source, x.client)
 		default:
 			return
 		}

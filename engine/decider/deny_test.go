@@ -1,6 +1,7 @@
 package decider
 
 import (
+	"net/netip"
 	"testing"
 
 	"muster/protocol"
@@ -11,7 +12,7 @@ import (
 func TestDenyNeverWaits(t *testing.T) {
 	d := &Decider{Stats: newStats(), denials: make(chan denial, denialsMax), many: make(chan struct{}, 1)} // it does not run
 	for range 2 * denialsMax {
-		d.Deny(1, protocol.WrongPassword, nil)
+		d.Deny(1, protocol.WrongPassword, nil, netip.Addr{})
 	}
 	if n := d.Stats.Uncounted.Load(); n != denialsMax {
 		t.Errorf("%d are only counted, want %d", n, denialsMax)

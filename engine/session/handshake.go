@@ -120,7 +120,7 @@ func (s *Service) greet(record []byte, source netip.Addr) (out []byte, given pro
 		if a.Code == protocol.WrongPassword {
 			s.guesses.fail(attempt, hello.Password, s.uptime.Load())
 		}
-		s.decider.Deny(a.Project, a.Code, hello.UUID)
+		s.decider.Deny(a.Project, a.Code, hello.UUID, source)
 	}
 	if out, err = hello.AppendReply(nil, reply); err != nil {
 		s.Notices.Tell(slog.LevelError, "handshake reply", 1, "the answer to a handshake could not be made; please report this line as a bug", "error", err)

@@ -358,9 +358,7 @@ func (s *Service) Gather(b *Batch, start BatchEnd, ticket *protocol.Ticket, clie
 			b.Decisions = b.Decisions[:len(b.Decisions)-1]
 			continue
 		}
-		if d.Request.CheckIn != nil {
-			d.Client = client
-		}
+		d.Client = client
 		taken++
 	}
 	if taken == 0 {

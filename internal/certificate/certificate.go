@@ -107,7 +107,7 @@ const certLook = time.Second
 
 // open reads the certificate; its faults are reported at the start.
 func (c *certificate) open() error {
-	loaded, err := load(c.Cert, c.Key)
+	loaded, err := Load(c.Cert, c.Key)
 	if errors.As(err, new(*sealedError)) || errors.Is(err, input.ErrKeyAsPath) {
 		return err
 	} else if err != nil {
@@ -118,7 +118,8 @@ func (c *certificate) open() error {
 }
 
 // load reads a certificate and its key, in any form that [input.PEM] takes.
-func load(cert, key string) (tls.Certificate, error) {
+// Load reads a certificate with its chain, and its key.
+func Load(cert, key string) (tls.Certificate, error) {
 	certText, certErr := readPEM(cert)
 	keyText, keyErr := readPEM(key)
 	if errors.Is(keyErr, input.ErrSealed) {
@@ -174,7 +175,7 @@ func (c *certificate) get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 		c.unread = nil
 		return c.loaded, nil
 	}
-	loaded, err := load(c.Cert, c.Key)
+	loaded, err := Load(c.Cert, c.Key)
 	c.unread = err
 	if err != nil {
 		c.Notices.Tell(slog.LevelWarn, "certificate of "+c.Port, 1, "the changed certificate of "+c.Port+" can't be read; the one before stays in use: put files in PEM form that belong together", "error", err)
@@ -251,7 +252,7 @@ type ownCertificate struct {
 // renew makes the certificate if there is none, if it is over at a time, or for a new host. Not before:
 // clients trust copies of it.
 func (o *ownCertificate) renew(now time.Time) error {
-	pair, err := load(o.cert, o.key)
+	pair, err := Load(o.cert, o.key)
 	if errors.Is(err, fs.ErrNotExist) {
 		key, err := o.formerKey()
 		if err != nil {
@@ -294,7 +295,7 @@ func isOver(leaf *x509.Certificate, now time.Time) bool { return !now.Before(lea
 // names and those of the server's last start, with the same key, and returns the fingerprint of the new one. A server that
 // runs uses it within seconds.
 func Renew(cert, key string, now time.Time) (string, error) {
-	pair, err := load(cert, key)
+	pair, err := Load(cert, key)
 	if err != nil {
 		return "", err
 	}
@@ -314,7 +315,7 @@ func Renew(cert, key string, now time.Time) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	pair, err = load(cert, key)
+	pair, err = Load(cert, key)
 	if err != nil {
 		return "", err
 	}

@@ -30,7 +30,7 @@ func startWith(t *testing.T, hosts ...string) (fingerprint string, list []proble
 
 func wantGoodFor(t *testing.T, hosts ...string) {
 	t.Helper()
-	pair, err := load("c.pem", "k.pem")
+	pair, err := Load("c.pem", "k.pem")
 	if err != nil {
 		t.Fatal(err)
 	}

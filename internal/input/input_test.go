@@ -273,8 +273,8 @@ func TestSettings(t *testing.T) {
 		}
 	}
 	for text, want := range map[string]string{
-		"data:\n": "line 1: data has no value", "a: 1\na: 2\n": "line 2: a is in line 1 already",
-		"a: {b: c}\n": "a has no value", "some words\n": "name: value", "a: 1\n---\na: 2\n": "second document",
+		"a: 1\na: 2\n": "line 2: a is in line 1 already",
+		"some words\n": "name: value", "a: 1\n---\na: 2\n": "second document",
 	} {
 		if got, err := input.Settings([]byte(text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %+v, %v, want %q", text, got, err, want)

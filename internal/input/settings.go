@@ -61,6 +61,7 @@ type Setting struct {
 	Line   int
 	Values []string
 	IsList bool
+	Err    error // it has no value, or fields instead of values; only a known name makes that a fault
 }
 
 // SettingsMax bounds a file of settings, in bytes: a server has some fifty.
@@ -92,8 +93,10 @@ func Settings(data []byte) (all []Setting, err error) {
 			if v.Kind == yaml.AliasNode {
 				v = v.Alias
 			}
-			if v.Kind != yaml.ScalarNode || v.Tag == "!!null" {
-				return nil, fmt.Errorf("line %d: %s has no value; write one, or remove the line", v.Line, key.Value)
+			if v.Kind != yaml.ScalarNode {
+				s.Err = fmt.Errorf("line %d: %s takes a value or a list of values, and no fields", v.Line, key.Value)
+			} else if v.Tag == "!!null" {
+				s.Err = fmt.Errorf("line %d: %s has no value; write one, or remove the line", v.Line, key.Value)
 			}
 			s.Values = append(s.Values, v.Value)
 		}

@@ -66,7 +66,7 @@ func dataSetting(file string) string {
 	}
 	settings, _ := input.Settings(text) // the server reports a faulty file
 	for _, s := range settings {
-		if s.Name == "data" && len(s.Values) == 1 {
+		if s.Name == "data" && s.Err == nil && len(s.Values) == 1 {
 			return input.Path(s.Values[0])
 		}
 	}

@@ -85,7 +85,7 @@ func (w *coreWorld) batch(decide func()) {
 func (w *coreWorld) open(key license.LicenseKey, id protocol.UUID) (line, protocol.Code, error) {
 	a := w.core.Catalog().Admit(key.ProjectID, key.OrganizationID, key.Password, w.now.Unix())
 	if a.Code != protocol.OK {
-		w.batch(func() { w.core.Deny(a.Project, a.Code, 0, id) })
+		w.batch(func() { w.core.Deny(a.Project, a.Code, netip.Addr{}, id) })
 		return nil, a.Code, nil
 	}
 	return func(r *protocol.Request) (protocol.Answer, error) {

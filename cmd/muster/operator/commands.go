@@ -38,7 +38,7 @@ func AddCommands(root *cobra.Command) {
 		a.accountCommands(), a.sessionCommands(), a.resetAdminCommand(), a.loginLinkCommand(), a.auditCommands(),
 		a.statisticsCommand(), a.reportCommand(), a.recordsCommand(), a.alertCommands(), a.signOnCommands(), a.statementCommands(),
 		a.backupsCommands(), a.checkCommand(), a.freeSeatsCommand(), verifyCommand(), restoreCommand(), recoverCommand(), certificateCommands(),
-		a.goLiveCommand(),
+		a.goLiveCommand(), a.applyCommand(), a.exportCommand(),
 	)
 	a.completeNames(root)
 	input.Commands(root)

@@ -19,7 +19,7 @@ import (
 )
 
 func (a *connection) deviceCommands() *cobra.Command {
-	show := a.command("show UUID", "Show a device: its applications and seats", cobra.ExactArgs(1), func(s *session, args []string) error {
+	show := a.command("show UUID", "Show a device: its refusals, applications and seats", cobra.ExactArgs(1), func(s *session, args []string) error {
 		return s.device(http.MethodGet, args[0], "", nil)
 	})
 	var block bool
@@ -99,6 +99,14 @@ func showDevice(t *table, d *admin.Device) {
 	}
 	t.row("blocked", d.Blocked)
 	t.line("")
+	if len(d.Refusals) > 0 {
+		showRefused(t, d.Refusals)
+		t.line("")
+	}
+	if len(d.Streams) == 0 {
+		t.line("this device was never served")
+		return
+	}
 	t.row("STREAM", "PROJECT", "FIRST SEEN", "LAST SEEN", "CHANGES", "STATE")
 	for _, s := range d.Streams {
 		t.row(s.Number, s.Project, s.FirstSeen.UTC().Format(time.DateOnly), s.LastSeen, s.Changes, streamState(&s))
@@ -118,6 +126,23 @@ func showDevice(t *table, d *admin.Device) {
 			t.line("  %d set aside, %d not reported", s.SetAside, s.NotReported)
 		}
 	}
+}
+
+func showRefused(t *table, refusals []admin.RefusedDevice) {
+	for _, d := range refusals {
+		t.row("refused", fmt.Sprintf("%d %s", d.Code, whyRefused(d)))
+		t.row("  project", d.Project)
+		t.row("  item", d.Item)
+		t.row("  request", d.AskedText)
+		t.row("  last", fmt.Sprintf("%s; %s since %s", cellText(d.Time), words.Plural(d.Times, "time", "times"), cellText(d.Since)))
+	}
+}
+
+func whyRefused(d admin.RefusedDevice) string {
+	if d.QueuePosition > 0 {
+		d.Text += fmt.Sprintf("; waits at position %d", d.QueuePosition)
+	}
+	return d.Reason()
 }
 
 func showModules(t *table, modules admin.HeldModules) {
@@ -233,10 +258,7 @@ func (a *connection) refusedDevicesCommand() *cobra.Command {
 			t.optional("REQUEST", "SINCE", "PROJECT", "ITEM", "LAST")
 			t.row("DEVICE", "LABEL", "CODE", "WHY", "ITEM", "PROJECT", "SINCE", "LAST", "REQUEST")
 			for _, d := range list.Devices {
-				if d.QueuePosition > 0 {
-					d.Text += fmt.Sprintf("; waits at position %d", d.QueuePosition)
-				}
-				t.row(d.Device, d.Label, d.Code, d.Reason(), d.Item, d.Project, d.Since, d.Time, d.AskedText)
+				t.row(d.Device, d.Label, d.Code, whyRefused(d), d.Item, d.Project, d.Since, d.Time, d.AskedText)
 			}
 			s.noteMore(list.More)
 		})

@@ -68,11 +68,25 @@ func showProject(t *table, p *admin.Project) {
 		t.row("open to", "the license keys of all other projects")
 	}
 	t.row("old password until", p.OldPasswordUntil)
+	for _, old := range p.OldPasswords {
+		showOldPassword(t, old)
+	}
 	t.row("created", p.Created)
 	t.row("usage order", map[bool]string{true: "default", false: "set by the operator"}[p.DefaultOrder])
 	t.row("items", p.Items)
 	showShares(t, p.Shares)
 	showValidation(t, &p.Validation)
+}
+
+func showOldPassword(t *table, old admin.OldPassword) {
+	text := "valid until " + cellText(old.Until) + ", not used since it was replaced"
+	if !old.LastUsed.IsZero() {
+		text = "valid until " + cellText(old.Until) + ", last used " + cellText(old.LastUsed)
+	}
+	if old.None {
+		text = "none; " + text
+	}
+	t.row(fmt.Sprint("old password ", old.Number), text)
 }
 
 // projectFlags are the flags by which a project is changed.
@@ -84,6 +98,7 @@ type projectFlags struct {
 	deviceLabels, borrowing  bool
 	items                    []string
 	newDevices               uint64
+	endPassword              uint32
 	validation               validationFlags
 	shares                   shareFlags
 	seatRules                seatRuleFlags
@@ -136,6 +151,9 @@ func (f *projectFlags) change(s *session, id string) (in admin.ProjectChange, er
 		seconds := int64(grace / time.Second)
 		in.PasswordGraceSeconds = &seconds
 	}
+	if changed("end-password") {
+		in.EndOldPassword = &f.endPassword
+	}
 	if changed("enable") || changed("disable") {
 		disabled := f.disable || changed("enable") && !f.enable
 		in.Disabled = &disabled
@@ -187,13 +205,19 @@ func (a *connection) editProjectCommand() *cobra.Command {
 		return s.editProject(args[0], &in)
 	})
 	f.bind(cmd)
+	cmd.Flags().Uint32Var(&f.endPassword, "end-password", 0,
+		`end the grace of one old password now, by its number in "muster project show"`)
 	input.Clearable.Set(cmd.Flags(), "items", "allow", "domain", "application", "process")
 	return cli.Asks(cmd, "before it changes a password, ends its grace or deletes labels")
 }
 
 func (s *session) editProject(id string, in *admin.ProjectChange) error {
+	return s.changeProject(http.MethodPatch, remote.Path("projects", id), in)
+}
+
+func (s *session) changeProject(method, path string, in any) error {
 	var p admin.Project
-	if err := s.call(http.MethodPatch, remote.Path("projects", id), in, &p); err != nil {
+	if err := s.call(method, path, in, &p); err != nil {
 		return err
 	}
 	s.notices(p.Warnings)
@@ -202,30 +226,15 @@ func (s *session) editProject(id string, in *admin.ProjectChange) error {
 
 func (a *connection) createProjectCommand() *cobra.Command {
 	var f projectFlags
-	var in admin.NewProject
-	cmd := a.command("create", "Create a project", cobra.NoArgs, func(s *session, _ []string) error {
+	var in admin.ProjectSpec
+	cmd := a.command("create", "Create a project", cobra.NoArgs, func(s *session, _ []string) (err error) {
 		if f.name == "" {
 			return remote.Usage("a project needs a name: give --name")
 		}
-		rest, err := f.change(s, "")
-		if err != nil {
+		if in.ProjectChange, err = f.change(s, ""); err != nil {
 			return err
 		}
-		in.Name, rest.Name = f.name, nil
-		if f.noPassword {
-			in.NoPassword, rest.Password = true, nil
-		}
-		var p admin.Project
-		if err := s.call(http.MethodPost, remote.Path("projects"), &in, &p); err != nil {
-			return err
-		}
-		if rest == (admin.ProjectChange{}) {
-			return s.show(func(t *table) { showProject(t, &p) })
-		}
-		if err := s.editProject(p.ID, &rest); err != nil {
-			return fmt.Errorf("project %s was made, but the rest was refused (correct it with \"muster project edit %s\"): %w", p.ID, p.ID, err)
-		}
-		return nil
+		return s.changeProject(http.MethodPut, remote.Path("projects", f.name)+"?new=true", &in)
 	})
 	f.bind(cmd)
 	cmd.Flags().StringVar(&in.OrganizationID, "organization", "", "organization (default: the only one on the server)")

@@ -9,7 +9,6 @@ import (
 	"muster/internal/cli"
 	"muster/internal/input"
 	"muster/internal/remote"
-	"muster/internal/words"
 )
 
 // canAsk reports whether the input is a terminal.
@@ -39,24 +38,7 @@ func (s *session) confirmProject(id string, question func(p *admin.Project) stri
 
 // changeQuestion lists what "muster audit undo" can't take back of a change. It is "" if there is nothing.
 func changeQuestion(p *admin.Project, in *admin.ProjectChange) string {
-	var effects []string
-	grace := in.PasswordGraceSeconds
-	switch {
-	case in.Password != nil && *in.Password == "" && p.PasswordSet:
-		effects = append(effects, "The session password is removed, so anybody who knows the project can use it.")
-		fallthrough
-	case in.Password != nil && *in.Password != p.Password:
-		keys := "Applications with the present key are refused at once, since there is no --password-grace."
-		if grace != nil && *grace > 0 {
-			keys = "Applications need the new key within " + words.Length(*grace) + "."
-		}
-		effects = append(effects, "The license key changes. "+keys)
-	case grace != nil && *grace == 0 && !p.OldPasswordUntil.IsZero():
-		effects = append(effects, "Applications with an earlier license key are refused from now on.")
-	}
-	if in.DeviceLabels != nil && !*in.DeviceLabels && p.DeviceLabels {
-		effects = append(effects, "The labels that its applications sent are deleted.")
-	}
+	effects := in.Losses(p)
 	if effects == nil {
 		return ""
 	}

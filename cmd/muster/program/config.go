@@ -1,6 +1,7 @@
 package program
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -146,6 +147,11 @@ var retiredSettings = map[string]string{
 	"metrics-token":     "the metrics always need a token, except under --metrics-open",
 }
 
+const forApply = `; put it into a file of its own, for "muster apply"`
+
+// declaredElsewhere ends the error about a section that is no setting of the server.
+var declaredElsewhere = map[string]string{"projects": forApply, "alerts": forApply}
+
 func (c *serveConfig) readFile(f *pflag.FlagSet) error {
 	if c.ConfigFile == "" {
 		return nil
@@ -165,8 +171,12 @@ func (c *serveConfig) readFile(f *pflag.FlagSet) error {
 		}
 		flag := f.Lookup(s.Name)
 		if flag == nil || s.Name == "config" {
-			faults = append(faults, fmt.Errorf("config file %s: unknown setting %q%s", c.ConfigFile, s.Name,
-				input.DidYouMean(s.Name, settingNames(f))))
+			faults = append(faults, fmt.Errorf("config file %s: line %d: unknown setting %q%s", c.ConfigFile, s.Line,
+				s.Name, cmp.Or(declaredElsewhere[s.Name], input.DidYouMean(s.Name, settingNames(f)))))
+			continue
+		}
+		if s.Err != nil {
+			faults = append(faults, fmt.Errorf("config file %s: %w", c.ConfigFile, s.Err))
 			continue
 		}
 		if flag.Changed {

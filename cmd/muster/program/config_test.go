@@ -148,3 +148,32 @@ func TestKeyInASettingIsNotPrinted(t *testing.T) {
 		}
 	}
 }
+
+// serve --check finds what a start would, and leaves the data directory alone.
+func TestServeCheck(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for settings, want := range map[string]string{
+		"data: here\ndevice-address: [example.com]\n": "the settings are valid",
+		"colors:\n  - name: red\n":                    `line 1: unknown setting "colors"`,
+		"projects:\n  - name: Prod\n":                 `unknown setting "projects"; put it into a file of its own, for "muster apply"`,
+		"check: true\n":                               `unknown setting "check"`,
+		"data:\n":                                     "line 1: data has no value",
+		"data: {a: b}\n":                              "line 1: data takes a value",
+		"loops: 0\n":                                  "--loops 0",
+		"admin-cert: a.pem\nadmin-key: b.pem\n":       "--admin-cert: a.pem: there is no such file",
+		"license-file: muster.yaml\n":                 "muster.yaml: the text has no signature block",
+		"device-address: [\"udp://example.com\"]\n":   "device-address: there are only udp://",
+	} {
+		if err := os.WriteFile("muster.yaml", []byte(settings), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		var out strings.Builder
+		code, wantCode := Run(t.Context(), []string{"serve", "--check", "--config", "muster.yaml"}, &out, &out), ExitSettings
+		if want == "the settings are valid" {
+			wantCode = ExitOK
+		}
+		if files, _ := os.ReadDir("."); code != wantCode || !strings.Contains(out.String(), want) || len(files) != 1 {
+			t.Errorf("%q: exit code %d, %q and %d files; want %d, %q and one file", settings, code, out.String(), len(files), wantCode, want)
+		}
+	}
+}

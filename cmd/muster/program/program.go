@@ -40,6 +40,7 @@ const (
 	ExitLocked  = 3 // another process uses the data directory
 	ExitBroken  = 4 // the server ended because its disk or state failed
 	ExitRemoved = 5 // the node has no place in its cluster any more
+	ExitDiffers = 6 // the dry run of apply has found a difference
 	// ExitSettings is that of a server with wrong settings (EX_CONFIG of sysexits.h), which
 	// a service manager must not start again. Go ends a process that panics with 2.
 	ExitSettings = 78
@@ -70,6 +71,9 @@ func Run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	if ended := job.Ended(0); errors.As(err, &ended) {
 		return int(ended)
 	}
+	if errors.Is(err, operator.ErrDiffers) { // it is no failure, and needs no message
+		return ExitCode(err)
+	}
 	if cmd.Name() == "serve" {
 		return serverFailed(stderr, err)
 	}
@@ -99,6 +103,8 @@ func ExitCode(err error) int {
 		return ExitBroken
 	case errors.As(err, new(remote.UsageError)):
 		return ExitUsage
+	case errors.Is(err, operator.ErrDiffers):
+		return ExitDiffers
 	case errors.Is(err, storage.ErrLocked):
 		return ExitLocked
 	case errors.As(err, new(replica.EndedError)):
@@ -131,7 +137,7 @@ func Root() *cobra.Command {
 
 var helpGroups = []cli.Group{
 	{Title: "First steps", Commands: []string{"demo", "rehearse", "serve", "status", "import", "key"}},
-	{Title: "Licenses and projects", Commands: []string{"activate", "activation", "license", "item", "project", "vendor-key"}},
+	{Title: "Licenses and projects", Commands: []string{"activate", "activation", "license", "item", "project", "apply", "export", "vendor-key"}},
 	{Title: "Jobs and scripts, with only a license key", Commands: []string{"run", "use", "seats"}},
 	{Title: "Devices", Commands: []string{"check", "device", "device-license", "address", "ticket"}},
 	{Title: "Reports and alerts", Commands: []string{"report", "statistics", "records", "alerts", "statement"}},

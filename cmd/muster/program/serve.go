@@ -33,6 +33,7 @@ import (
 
 func serveCommand() *cobra.Command {
 	var config serveConfig
+	var check bool
 	cmd := &cobra.Command{
 		Use:   "serve",
 		Short: "Run the license server",
@@ -43,10 +44,15 @@ func serveCommand() *cobra.Command {
 			if err := config.complete(cmd.LocalNonPersistentFlags()); err != nil {
 				return remote.UsageError{Err: err}
 			}
+			if check {
+				return checkSettings(cmd, &config)
+			}
 			return serve(cmd.Context(), config, cmd.OutOrStdout(), cmd.ErrOrStderr())
 		},
 	}
 	config.flags(cmd.Flags())
+	// As a persistent flag it is no setting: a variable or a line in the file would keep a service from starting.
+	cmd.PersistentFlags().BoolVar(&check, "check", false, "only check the settings and the files that they name, and end")
 	cli.ExplainRemoved(cmd, retiredSettings)
 	return cmd
 }
@@ -110,6 +116,7 @@ func witness(ctx context.Context, config serveConfig, stdout io.Writer) error {
 	if err != nil {
 		return owner.Explain(config.Data, err)
 	}
+	config.Log.Info("witness started", "version", build.Version(), "node", w.Name)
 	fmt.Fprintf(stdout, "muster %s\n  witness       node %s of a cluster\n  other nodes   %s\n", build.Version(), w.Name, w.Address)
 	if w.MetricsURL != "" {
 		fmt.Fprintf(stdout, "  metrics       %s/metrics\n", w.MetricsURL)

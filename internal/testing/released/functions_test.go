@@ -34,6 +34,10 @@ var functions = []function{
 	{route: "POST /projects", body: `{"organizationId":"200001","name":"a mistake"}`, gives: "id"},
 	{route: "POST /projects/{given}/erase", body: `{}`},
 	{route: "DELETE /projects/{given}"},
+	{route: "PUT /projects/{name}-put", body: `{"organizationId":"200001","newDevicesMax":78}`,
+		path: "/projects/{name}-put", shows: `"newDevicesMax":78`},
+	{route: "PUT /configuration", body: `{"projects":[{"name":"{name}-applied","organizationId":"200001","disabled":true}]}`,
+		path: "/projects/{name}-applied", shows: `"disabled":true`},
 	{route: "PATCH /license-files/{licenseId}", body: `{"archived":false}`},
 
 	{route: "PUT /devices/{scanner}/label", body: `{"label":"{name}"}`, path: "/devices/{scanner}", shows: `"{name}"`},
@@ -104,7 +108,7 @@ var notInRounds = map[string][]string{
 	"each round uses them beforehand": {"POST /license-files", "PUT /cluster/leader"},
 	"they store nothing": {
 		"POST /activation-preview", "POST /activations/{}/newest", "POST /license-file-preview", "POST /statement-preview",
-		"POST /session/passkey-request", "POST /sign-on/begin",
+		"POST /session/passkey-request", "POST /sign-on/begin", "POST /configuration/preview",
 	},
 	"they store the same objects as one of the functions": {
 		"POST /alerts/test", "POST /setup", "POST /vendor-keys", "POST /passkeys", "POST /session/passkey",
