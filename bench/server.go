@@ -148,7 +148,11 @@ func (s *Server) trust(vendor license.PublicKey) error {
 // or the system's if ca is "".
 func Remote(url, token, ca string) (*Server, error) {
 	admin, err := program.At(url, token, ca)
-	return &Server{URL: strings.TrimSuffix(url, "/"), admin: admin}, err
+	if err != nil {
+		return nil, err
+	}
+	admin.Notices = os.Stderr
+	return &Server{URL: strings.TrimSuffix(url, "/"), admin: admin}, nil
 }
 
 // program is the server, as errors name it.

@@ -239,7 +239,7 @@ func (l *Link) callNode(ctx context.Context, node int, r request, out any) (refu
 	if r.path != serverPath && r.path != erasuresPath {
 		sent.Header.Set(web.LeaderHeader, "true") // a follower may lack the last delivery, or the last uses
 	}
-	answer, err := l.clients[node].Do(sent)
+	answer, err := web.RetryBusy(l.clients[node], sent, io.Discard)
 	if outer := (*url.Error)(nil); errors.As(err, &outer) {
 		return nil, outer.Err
 	}

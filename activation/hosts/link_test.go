@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -83,4 +84,16 @@ func TestSlowNodeIsAwaited(t *testing.T) {
 		fmt.Fprint(w, `{"licenseKey": "slow"}`)
 	}
 	wantKey(t.Context(), t, linkTo(t, slow, serving), "slow")
+}
+
+func TestBusyHostIsAskedAgain(t *testing.T) {
+	var requests atomic.Int32
+	busyOnce := func(w http.ResponseWriter, r *http.Request) {
+		if requests.Add(1) == 1 {
+			web.Refuse(http.StatusServiceUnavailable, "busy", "the server is busy").Write(w)
+			return
+		}
+		serving(w, r)
+	}
+	wantKey(t.Context(), t, linkTo(t, busyOnce), "new")
 }

@@ -137,7 +137,7 @@ const apiPath = "/api/v1/"
 // answerMax bounds an answer, in bytes: a license file, or a license with thousands of revisions.
 const answerMax = 16 << 20
 
-// send makes one request. Its error is a [web.Problem] for the operator.
+// send makes a request, and waits while the vendor is busy. Its error is a [web.Problem] for the operator.
 func (c *Client) send(ctx context.Context, method, path, contentType string, body []byte) ([]byte, error) {
 	r, err := http.NewRequestWithContext(ctx, method, c.Address+apiPath+path, bytes.NewReader(body))
 	if err != nil {
@@ -153,7 +153,7 @@ func (c *Client) send(ctx context.Context, method, path, contentType string, bod
 		return nil, c.unreachable(err)
 	}
 	defer client.CloseIdleConnections()
-	answer, err := client.Do(r)
+	answer, err := web.RetryBusy(client, r, io.Discard)
 	if err != nil {
 		return nil, c.unreachable(err)
 	}

@@ -8,9 +8,11 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"muster/internal/outbound"
+	"muster/internal/web"
 )
 
 // answering starts a server that gives one answer to all requests, also to a proxy's CONNECT. It returns host:port.
@@ -115,5 +117,20 @@ func TestErrorNamesWhoRefused(t *testing.T) {
 			}
 			t.Log(err)
 		})
+	}
+}
+
+func TestBusyVendorIsAskedAgain(t *testing.T) {
+	var requests atomic.Int32
+	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		if requests.Add(1) == 1 {
+			web.Refuse(http.StatusServiceUnavailable, "busy", "the server is busy").Write(w)
+		}
+	}))
+	defer s.Close()
+	var c Client
+	c.Address = s.URL
+	if err := c.SendStatement(t.Context(), "L1", []byte("a statement")); err != nil {
+		t.Error(err)
 	}
 }

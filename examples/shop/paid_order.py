@@ -23,7 +23,9 @@ from __future__ import annotations
 import hashlib
 import json
 import os
+import random
 import sys
+import time
 import urllib.error
 import urllib.parse
 import urllib.request
@@ -44,12 +46,24 @@ def call(method: str, path: str, body: Json | None = None, once: str = "") -> Js
         headers["Idempotency-Key"] = once
     data = None if body is None else json.dumps(body).encode()
     url = os.environ["MUSTER_VENDOR_URL"] + "/api/v1/" + path
-    try:
-        with urllib.request.urlopen(urllib.request.Request(url, data, headers, method=method), timeout=30) as answer:
-            found: Json = json.load(answer)
-            return found
-    except urllib.error.HTTPError as refused:
-        raise RuntimeError(json.load(refused)["detail"]) from None
+    return send(urllib.request.Request(url, data, headers, method=method))
+
+
+def send(request: urllib.request.Request) -> Json:
+    """Repeats a request for up to a minute while the server is busy. That refusal has changed nothing."""
+    deadline = time.monotonic() + 60
+    while True:
+        try:
+            with urllib.request.urlopen(request, timeout=30) as answer:
+                found: Json = json.load(answer)
+                return found
+        except urllib.error.HTTPError as refused:
+            problem = json.load(refused)
+            pause = int(refused.headers.get("Retry-After", 1)) * random.uniform(1, 2)
+        if problem["type"] != "urn:muster:problem:busy" or time.monotonic() + pause > deadline:
+            raise RuntimeError(problem["detail"])
+        print(problem["detail"].split(";")[0] + "; waiting", file=sys.stderr)
+        time.sleep(pause)
 
 
 def entitle(order, name, mail, template, quota, customer=None):

@@ -9,11 +9,13 @@ import (
 	"context"
 	"os"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"muster/internal/input"
 	"muster/internal/remote"
+	"muster/internal/terminal"
 )
 
 // Finish applies the shared rules to all commands of a program. Call it after the last one is added.
@@ -39,6 +41,9 @@ func Finish(root *cobra.Command, groups []Group) {
 	groupCommands(root, groups)
 }
 
+// completionTimeout keeps the Tab key from waiting minutes for a busy server.
+const completionTimeout = 10 * time.Second
+
 // Execute runs a command line, and returns the command that it names.
 func Execute(ctx context.Context, root *cobra.Command, args []string) (*cobra.Command, error) {
 	isCompletion := len(args) > 0 && strings.HasPrefix(args[0], cobra.ShellCompRequestCmd) // its last word may be empty
@@ -46,6 +51,11 @@ func Execute(ctx context.Context, root *cobra.Command, args []string) (*cobra.Co
 		if err := checkValues(cmd, rest); err != nil {
 			return cmd, err
 		}
+	}
+	if isCompletion {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, completionTimeout)
+		defer cancel()
 	}
 	root.SetArgs(args)
 	return root.ExecuteContextC(ctx)
@@ -88,7 +98,12 @@ func checkServerFlags(cmd *cobra.Command) error {
 // Connect finds the server of a command.
 func Connect(cmd *cobra.Command, p *remote.Program, f remote.Flags) (*remote.Client, error) {
 	f.DataGiven = cmd.Flags().Changed("data")
-	return p.Connect(cmd.Context(), f)
+	client, err := p.Connect(cmd.Context(), f)
+	if err != nil {
+		return nil, err
+	}
+	client.Notices = terminal.Wrapping(cmd.ErrOrStderr())
+	return client, nil
 }
 
 // RefuseURL is for a command that works on the files of a data directory. It fails if the caller has named a server by

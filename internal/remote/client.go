@@ -51,6 +51,8 @@ type Client struct {
 	Token string
 	Raw   []byte            // the last answer
 	Heard func(http.Header) // gets the header of each good answer; nil: not called
+	// Notices gets a line when a request waits for a busy server; it may be nil.
+	Notices io.Writer
 
 	program *Program
 	http    *http.Client
@@ -146,7 +148,7 @@ func (c *Client) Send(ctx context.Context, method, path, contentType string, bod
 	return nil
 }
 
-// request makes one request and returns the body of a good answer.
+// request returns the body of a good answer. It waits while the server is busy.
 func (c *Client) request(ctx context.Context, by *http.Client, method, path, contentType string, body []byte) (io.ReadCloser, error) {
 	var reached atomic.Bool
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{WroteHeaders: func() { reached.Store(true) }})
@@ -158,7 +160,7 @@ func (c *Client) request(ctx context.Context, by *http.Client, method, path, con
 	if contentType != "" {
 		r.Header.Set("Content-Type", contentType)
 	}
-	answer, err := by.Do(r)
+	answer, err := web.RetryBusy(by, r, cmp.Or(c.Notices, io.Discard))
 	if os.IsTimeout(err) && reached.Load() {
 		return nil, fmt.Errorf("the server at %s was reached, but did not answer in time: %w; it may be busy: "+
 			"look at its log, and whether the request took effect, then try again", c.Base, errors.Unwrap(err))

@@ -6,14 +6,16 @@ import (
 	"io"
 	"net/http"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
 // The limits of a [Budget]. One caller gets less than the whole, so the others are served beside it.
 const (
-	bodyFree      = 16 << 10 // bytes of each body that don't count
-	bodiesMax     = 32 << 20 // bytes of the other bodies of its group, beyond which a body is refused
-	callerBodyMax = 8 << 20  // bytes of a caller's bodies beside its first one
+	bodyFree      = 16 << 10  // bytes of each body that don't count
+	bodiesMax     = 32 << 20  // bytes of the other bodies of its group, beyond which a body is refused
+	callerBodyMax = 8 << 20   // bytes of a caller's bodies beside its first one
+	drainMax      = 256 << 20 // bytes that are discarded of a refused body; no route takes more
 
 	groupCostlyMax  = 3 // costly requests at a time, of all callers with the same rights
 	callerCostlyMax = 2
@@ -60,11 +62,13 @@ func (b *Budget) Track(next http.Handler) http.Handler {
 			return
 		}
 		c := &claim{budget: b, who: shareKey{caller: SourceOf(r).String()}}
-		defer c.end()
 		r = r.WithContext(context.WithValue(r.Context(), claimKey{}, c))
 		if r.Body != nil && r.Body != http.NoBody {
-			r.Body = &countedBody{ReadCloser: r.Body, claim: c}
+			body := &countedBody{ReadCloser: r.Body, claim: c}
+			defer body.drainIfRefused()
+			r.Body = body
 		}
+		defer c.end()
 		next.ServeHTTP(w, r)
 	})
 }
@@ -110,12 +114,15 @@ func leave(shares []*share) {
 	}
 }
 
+const kindBusy = "busy"
+
+// busy refuses a request before it has changed anything, see [RetryBusy].
 func busy(what string, own bool) error {
 	whose := "other callers"
 	if own {
 		whose = "yours"
 	}
-	return RefuseFor(2, http.StatusServiceUnavailable, "busy",
+	return RefuseFor(2, http.StatusServiceUnavailable, kindBusy,
 		"the server is busy with %s of %s; try again in a few seconds", what, whose)
 }
 
@@ -197,21 +204,30 @@ type countedBody struct {
 	io.ReadCloser
 	claim   *claim
 	read    int64
-	refused error
+	refused atomic.Pointer[error] // a proxy may still read when its handler returns
 }
 
 // Read implements [io.Reader].
 func (b *countedBody) Read(p []byte) (int, error) {
-	if b.refused != nil {
-		return 0, b.refused
+	if refusal := b.refused.Load(); refusal != nil {
+		return 0, *refusal
 	}
 	n, err := b.ReadCloser.Read(p)
 	b.read += int64(n)
 	if b.read > bodyFree && n > 0 {
-		b.refused = b.claim.charge(min(int64(n), b.read-bodyFree))
-	}
-	if b.refused != nil {
-		return 0, b.refused
+		if refusal := b.claim.charge(min(int64(n), b.read-bodyFree)); refusal != nil {
+			b.refused.Store(&refusal)
+			return 0, refusal
+		}
 	}
 	return n, err
+}
+
+// drainIfRefused discards the rest of a refused body. Otherwise, net/http would close the connection, and a client that
+// is still sending would get a reset instead of the refusal. It runs after the handler, which holds the bytes that were
+// read, and before net/http sends the buffered answer. The port's ReadTimeout bounds its time.
+func (b *countedBody) drainIfRefused() {
+	if b.refused.Load() != nil {
+		_, _ = io.CopyN(io.Discard, b.ReadCloser, drainMax)
+	}
 }

@@ -13,7 +13,7 @@
 // A [Guard] stands before pages and API alike; it also finds out whom a trusted
 // proxy speaks for. [SourceOf] is the network that a request comes from. A [Backoff]
 // makes whoever guesses secrets wait. [Connections] keep room for those who are known, and a
-// [Budget] bounds the memory of all requests together.
+// [Budget] bounds the memory of all requests together. A client repeats its refusals with [RetryBusy].
 //
 // Pages for people are in package pages, below this one.
 package web
