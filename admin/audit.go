@@ -33,7 +33,7 @@ func (a *auditAPI) routes() []route {
 			Costly:  true,
 			Summary: "Show who changed what, newest first"},
 		{Method: "GET", Path: "/api/v1/audit/export", Needs: access.ScopeRead,
-			Handler: rest.Plain(a.exportAudit, jsonLines),
+			Handler: rest.Plain(a.exportAudit, rest.JSONLines),
 			Summary: "Export the audit log as it was written, oldest first, one entry per line"},
 	}
 }

@@ -56,7 +56,7 @@ type LicenseFile struct {
 	Activated   time.Time `json:"activated,omitzero"`  // when the vendor activated it
 	Imported    time.Time `json:"imported"`            // when this server imported it
 	ServerUUIDs []string  `json:"serverUuids"`         // the servers that it is valid on
-	Bindings    []string  `json:"bindings"`            // how its servers may be bound: hardware, key or both
+	Bindings    []string  `json:"bindings"`            // the permitted ways to bind its servers: hardware or key
 	Items       []string  `json:"items"`               // its items, as LicenseId/ItemId
 	Suspended   string    `json:"suspended,omitempty"` // why its items answer error 113; missing if they serve
 	Archived    bool      `json:"archived,omitempty"`  // it and its items are only in the lists of the archive

@@ -25,8 +25,23 @@ func (a *Admin) about() rest.About[access.Scope] {
 		Title: "muster admin API", Version: a.Version, Description: "See docs/operate/api.md.",
 		SessionCookie: access.SessionCookie, Schemas: newSchemas, Routes: a.routes,
 		Access: func(scope access.Scope) string { return "Scope " + string(scope) + "." },
-		Fields: rest.StoredDescriptions(fieldDescriptions), PathParameters: pathParameters,
+		Fields: rest.StoredDescriptions(fieldDescriptions), PathParameters: pathParameters, Tags: tags,
+		PathValues: map[string][]string{"records/{kind}": {"reports", "authorizations", "denials"}},
 	}
+}
+
+var tags = []rest.Tag{
+	rest.NewTag("licenses", "License files, their items, and the keys of vendors.",
+		"items license-file-preview license-files vendor-keys"),
+	rest.NewTag("vendors", "Activation by code, and usage statements for vendors.",
+		"activation-preview activations statement-preview statements"),
+	rest.NewTag("projects", "Projects, their license keys and records, and their erasure.", "projects erasures"),
+	rest.NewTag("devices", "Devices, their seats and use, and device licenses.",
+		"clear-clones device-counts device-license-preview device-licenses device-use devices refused-devices"),
+	rest.NewTag("usage", "Reports and statistics, and the stream of changes.", "events report statistics totals"),
+	rest.NewTag("alerts", "Thresholds, receivers and sent alerts.", "alerts"),
+	rest.NewTag("server", "The server's state and settings.", "server configuration"),
+	rest.NewTag("cluster", "The nodes of a cluster, and its leader.", "cluster"),
 }
 
 const licenseIDText = "The LicenseId in the license file."
@@ -67,8 +82,10 @@ var (
 
 var devicesQuery = deviceFilterQuery.With(
 	rest.Param("state", "Only devices in this state: held, surplus, offline (with a borrowed seat or a device "+
-		"license), blocked or clone."),
-	rest.Param("sort", "The order: name, or oldest or newest by last contact. A sorted list has only one page."),
+		"license), blocked or clone.").
+		OneOf("held", "surplus", "offline", "blocked", "clone"),
+	rest.Param("sort", "The order: name, or oldest or newest by last contact. A sorted list has only one page.").
+		OneOf("name", "oldest", "newest"),
 	rest.After, rest.Limit(devicesPage, devicesPageMax),
 )
 
@@ -95,15 +112,19 @@ var reportQuery = rest.Query{
 	rest.Param("period", "A month (2026-11), a quarter (2026-Q4), a year (2026), or term for the time since each "+
 		"item's start; default: the last whole month."),
 	itemsParam, rest.Param("byProject", "With true, each item also has the use of its projects."),
-	rest.Param("rows", "The rows of a CSV file or spreadsheet: items (the default) or projects."),
+	rest.Param("rows", "The rows of a CSV file or spreadsheet: items (the default) or projects.").
+		OneOf("items", "projects"),
 	rest.After, listLimit, rest.Format,
 }
 
 var statisticsQuery = rest.Query{
 	rest.Param("measure", "What is counted: uses (the default), devices, new-devices, concurrency, tokens, authorizations, "+
 		"denials, rejected or not-reported. Devices, new devices and concurrency need a project or an item. "+
-		"Tokens are the most that each module of a token pool held at a time, and need its item."),
-	rest.Param("grain", "The length of an interval: day (the default), hour, or slot (3 minutes)."),
+		"Tokens are the most that each module of a token pool held at a time, and need its item.").
+		OneOf("uses", "devices", "new-devices", "concurrency", "tokens", "authorizations", "denials",
+			"rejected", "not-reported"),
+	rest.Param("grain", "The length of an interval: day (the default), hour, or slot (3 minutes).").
+		OneOf("day", "hour", "slot"),
 	projectParam, itemParam,
 	rest.Param("from", "The first day, as YYYY-MM-DD; by default, the period has 30 days."),
 	rest.Param("to", "The last day, as YYYY-MM-DD; default: today."),

@@ -101,7 +101,8 @@ func (t MailText) view() MailText {
 
 func (s *Server) mailTextRoutes() []route {
 	kind := rest.Query{rest.Param("for", "The kind of license: hosted, trials, servers or devices. "+
-		"By default, a change is for servers and devices, and the answer shows the text for servers.")}
+		"By default, a change is for servers and devices, and the answer shows the text for servers.").
+		OneOf("hosted", "trials", "servers", "devices")}
 	return []route{
 		{Method: "GET", Path: "/api/v1/mail-texts", Needs: access.Auditor, Handler: view(listMailTexts), Query: kind,
 			Summary: "List the email texts for customers, and their placeholders"},

@@ -26,14 +26,34 @@ func (s *Server) aboutStaff() rest.About[access.Role] {
 	return rest.About[access.Role]{
 		Title: "muster activation API", Version: s.Version, Description: "See docs/sell/activation-server.md.",
 		SessionCookie: access.SessionCookie, Access: whoMay, Schemas: newSchemas, Routes: s.staffRoutes,
-		Fields: rest.StoredDescriptions(fieldDescriptions), PathParameters: pathParameters,
+		Fields: rest.StoredDescriptions(fieldDescriptions), PathParameters: pathParameters, Tags: staffTags,
 	}
 }
 
 func (s *Server) aboutCustomers() rest.About[access.Role] {
 	about := s.aboutStaff()
 	about.Title, about.SessionCookie, about.Routes = about.Title+" for customers", VisitCookie, s.customerRoutes
+	about.Tags = customerTags
 	return about
+}
+
+var staffTags = []rest.Tag{
+	rest.NewTag("licenses", "Selling, changing, activating and renewing licenses.",
+		"entitlement-import entitlements renewals"),
+	rest.NewTag("shops", "The facts of a shop's sales, and its undelivered orders.", "sale-facts undelivered-orders"),
+	rest.NewTag("customers", "Customers, and their erasure.", "customer-import customers"),
+	rest.NewTag("catalog", "Products and templates.", "products templates"),
+	rest.NewTag("hosts", "The license servers that serve hosted licenses.", "hosts"),
+	rest.NewTag("messages", "Emails and webhooks.", "mail mail-texts messages webhooks"),
+	rest.NewTag("reports", "The server's status, sales and usage.", "sales summary usage"),
+	rest.NewTag("signer", "The signing key, and the log of signatures.", "signatures signer"),
+	rest.NewTag("brand", "The vendor's name, logo and links.", "brand links logo"),
+}
+
+var customerTags = []rest.Tag{
+	rest.NewTag("licenses", "The licenses that an activation code opens.", "license-key licenses lost-code visit"),
+	rest.NewTag("trials", "Trials that visitors start themselves.", "trial-requests trials"),
+	rest.NewTag("brand", "The vendor's name and logo.", "brand logo"),
 }
 
 var pathParameters = map[string]string{
@@ -77,9 +97,11 @@ var entitlementsQuery = rest.Query{
 	rest.Param("organization", "Only the licenses with this customer number."),
 	rest.Param("order", "Only the licenses with this order number."),
 	rest.Param("host", "Only the licenses on the host with this name."),
-	rest.Param("state", "Only licenses in this state: draft, active, suspended, revoked or ended."),
+	rest.Param("state", "Only licenses in this state: draft, active, suspended, revoked or ended.").
+		OneOf("draft", "active", "suspended", "revoked", "ended"),
 	rest.Param("show", "Only licenses that need attention: expiring (within 30 days), unactivated, unused "+
-		"(unactivated, or hosted and without a device) or waiting (a change has not reached the host)."),
+		"(unactivated, or hosted and without a device) or waiting (a change has not reached the host).").
+		OneOf("expiring", "unactivated", "unused", "waiting"),
 	entitlementOrders.param(), rest.Before, pageLimit, rest.Format,
 }
 
@@ -94,7 +116,9 @@ var importQuery = rest.Query{
 }
 
 var usageQuery = rest.Query{
-	rest.Param("fit", "Only the items with this fit: full, outgrows, unused, fits or unknown."), pageLimit, rest.Format,
+	rest.Param("fit", "Only the items with this fit: full, outgrows, unused, fits or unknown.").
+		OneOf("full", "outgrows", "unused", "fits", "unknown"),
+	pageLimit, rest.Format,
 }
 
 func whoMay(role access.Role) string {

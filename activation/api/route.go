@@ -89,7 +89,6 @@ func (s *Server) staffRoutes() []route {
 var (
 	plainText = rest.Text("text/plain")
 	csvText   = rest.Text("text/csv")
-	jsonLines = rest.Text("application/jsonl")
 	database  = rest.File("application/vnd.sqlite3")
 )
 

@@ -38,7 +38,7 @@ func (s *Server) signerRoutes() []route {
 		{Method: "GET", Path: "/api/v1/signatures", Needs: access.Auditor, Handler: showLog(store.Signatures),
 			Query: pageQuery, Summary: "Show every signature, newest first"},
 		{Method: "GET", Path: "/api/v1/signatures/export", Needs: access.Auditor,
-			Handler: plain(exportLog(store.Signatures), jsonLines),
+			Handler: plain(exportLog(store.Signatures), rest.JSONLines),
 			Costly:  true,
 			Summary: "Export the log of signatures as it was written, oldest first"},
 	}
@@ -50,7 +50,7 @@ func (s *Server) auditRoutes() []route {
 			Query:   rest.AuditFilter.With(pageQuery...),
 			Summary: "Show who changed what, newest first"},
 		{Method: "GET", Path: "/api/v1/audit/export", Needs: access.Auditor,
-			Handler: plain(exportLog(store.Audit), jsonLines),
+			Handler: plain(exportLog(store.Audit), rest.JSONLines),
 			Costly:  true,
 			Summary: "Export the audit log as it was written, oldest first"},
 	}

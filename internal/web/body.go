@@ -87,12 +87,15 @@ func jsonWord(t reflect.Type) string {
 	return "a whole number"
 }
 
-// CheckContentType refuses a body of another media type than the request takes.
+// Binary is the media type of any file. Some generated clients can send text only under this type.
+const Binary = "application/octet-stream"
+
+// CheckContentType refuses a body of another media type than the request takes. Text may come as [Binary].
 func CheckContentType(r *http.Request, wanted ...string) error {
 	given := r.Header.Get("Content-Type")
 	media, _, err := mime.ParseMediaType(given)
 	for _, w := range wanted {
-		if err == nil && media == w {
+		if err == nil && (media == w || media == Binary && strings.HasPrefix(w, "text/")) {
 			return nil
 		}
 	}

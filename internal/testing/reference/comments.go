@@ -97,20 +97,50 @@ func forUsers(c *ast.CommentGroup) string {
 	return ruleNames.ReplaceAllString(strings.Join(strings.Fields(c.Text()), " "), "")
 }
 
-// describe is the comment of a field as a sentence, followed by its values.
-func (s *sources) describe(f rest.Field) string {
+// describe is the comment of a field as a sentence, followed by its values. It also returns the bare values.
+func (s *sources) describe(f rest.Field) (string, []string) {
 	comment := s.of(f.Owner.PkgPath()).comments[f.Owner.Name()+"."+f.Name]
 	text := regexp.MustCompile(`^`+f.Name+` (is|are|says? that|says?|names?) `).ReplaceAllString(comment, "")
 	if fault := faultOfDescription(f.Name, text); fault != "" {
 		s.t.Errorf(`%s %s; say in its comment what it means, and run "make reference"`, f.ID(), fault)
-		return ""
+		return "", nil
 	}
 	text = sentence(text)
-	if values := s.values(f); len(values) > 0 {
+	values := s.values(f)
+	if len(values) > 0 {
 		text += " Values: " + words.Joined(values, "and") + "."
+	} else if elementOf(f.Type).Kind() == reflect.String {
+		values = valuesIn(text)
 	}
 	s.described[f.ID()] = text
-	return text
+	for i := range values {
+		values[i], _, _ = strings.Cut(values[i], " ") // without its explanation
+	}
+	if len(values) > 0 {
+		s.described[f.ID()+rest.ValuesSuffix] = strings.Join(values, " ")
+	}
+	return text, values
+}
+
+var (
+	explanation = regexp.MustCompile(` \([^)]*\)`)
+	valueList   = regexp.MustCompile(`^(?:[^:.;]*: |One of )([a-z-]+(?:, [a-z-]+)*),? (?:or|and) ([a-z-]+)[.;]`)
+)
+
+// valuesIn finds the values in a description such as "How it is sent: mail (the default) or webhook."
+func valuesIn(description string) []string {
+	found := valueList.FindStringSubmatch(explanation.ReplaceAllString(description, ""))
+	if found == nil {
+		return nil
+	}
+	return append(strings.Split(found[1], ", "), found[2])
+}
+
+func elementOf(t reflect.Type) reflect.Type {
+	for t.Kind() == reflect.Slice || t.Kind() == reflect.Pointer {
+		t = t.Elem()
+	}
+	return t
 }
 
 func sentence(text string) string {
@@ -120,13 +150,9 @@ func sentence(text string) string {
 	return strings.ToUpper(text[:1]) + text[1:]
 }
 
-// values are the constants of a field's type. They are no enum of the schema, since generated clients would refuse
-// the values that later versions add.
+// values are the constants of a field's type.
 func (s *sources) values(f rest.Field) []string {
-	t := f.Type
-	if t.Kind() == reflect.Slice || t.Kind() == reflect.Pointer {
-		t = t.Elem()
-	}
+	t := elementOf(f.Type)
 	switch {
 	case f.Name == "ChargeWay":
 		return chargeWays()

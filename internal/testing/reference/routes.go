@@ -15,6 +15,7 @@ import (
 
 	"muster/internal/examples"
 	"muster/internal/manual"
+	"muster/internal/web"
 	"muster/internal/web/rest"
 )
 
@@ -80,7 +81,8 @@ func newAPIPage(t *testing.T, into *page, document rest.Object) *apiPage {
 
 // resourceOf is "items" for "GET /api/v1/items/{licenseId}".
 func resourceOf(route string) string {
-	return strings.Split(strings.Replace(route, "/api/v1", "", 1), "/")[1]
+	_, path, _ := strings.Cut(route, " ")
+	return rest.Resource(path)
 }
 
 func link(text, heading string) string { return "[" + text + "](#" + manual.Anchor(heading) + ")" }
@@ -124,7 +126,9 @@ func (op operation) bodies() (text string) {
 func (b body) String() string {
 	var forms []string
 	for _, media := range slices.Sorted(maps.Keys(b.Content)) {
-		forms = append(forms, formsOf(media, b.Content[media].Schema)...)
+		if media != web.Binary { // it stands beside the real type, for generators
+			forms = append(forms, formsOf(media, b.Content[media].Schema)...)
+		}
 	}
 	return cmp.Or(strings.Join(forms, " or "), "no body")
 }

@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"net/http"
 	"reflect"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -29,6 +31,8 @@ type About[Role ~string] struct {
 	Fields                      Descriptions
 	// PathParameters describes the parameters of paths. A key includes the preceding part, as in "projects/{id}".
 	PathParameters map[string]string
+	PathValues     map[string][]string // all values of those that have a fixed list
+	Tags           []Tag
 }
 
 // Description is the route that describes an API in OpenAPI 3.1.
@@ -55,7 +59,13 @@ func Description[Role ~string](about About[Role]) Route[Role] {
 func (about *About[Role]) Document() (Object, error) {
 	s, paths := about.Schemas(), Object{}
 	s.describe = about.Fields
-	for _, rt := range about.Routes() {
+	routes := about.Routes()
+	problem := s.Of(web.Problem{})
+	for _, rt := range routes { // first, since a type that answers share with requests has to stay open
+		rt.responses(s)
+	}
+	s.inRequests = true
+	for _, rt := range routes {
 		path := strings.TrimSuffix(rt.Path, "{$}")
 		operations, _ := paths[path].(Object)
 		if operations == nil {
@@ -64,11 +74,11 @@ func (about *About[Role]) Document() (Object, error) {
 		}
 		operations[strings.ToLower(rt.Method)] = about.operation(s, &rt)
 	}
-	problem := s.Of(web.Problem{})
 	return Object{
 		"openapi": "3.1.0",
 		"info":    Object{"title": about.Title, "version": cmp.Or(about.Version, "unknown"), "description": about.Description},
 		"servers": []Object{{"url": "../.."}}, // from the address of the document, so that it holds behind a proxy
+		"tags":    about.tags(),
 		"paths":   paths,
 		"components": Object{
 			"schemas": s.byName,
@@ -87,6 +97,7 @@ func (about *About[Role]) Document() (Object, error) {
 // operation describes a route.
 func (about *About[Role]) operation(s *Schemas, rt *Route[Role]) Object {
 	op := Object{"summary": rt.Summary, "operationId": rt.operationID(), "responses": rt.responses(s)}
+	op["tags"] = about.tagsOf(rt.Path)
 	if rt.Needs != "" {
 		op["security"] = []Object{{"token": []string{}}, {"session": []string{}}}
 		op["description"] = about.Access(rt.Needs)
@@ -97,9 +108,9 @@ func (about *About[Role]) operation(s *Schemas, rt *Route[Role]) Object {
 		op["parameters"] = parameters
 	}
 	if optional, ok := rt.Handler.In.(Optional); ok {
-		op["requestBody"] = Object{"required": false, "content": s.Content(optional.Body)}
+		op["requestBody"] = Object{"required": false, "content": withBinary(s.Content(optional.Body), "multipart/form-data")}
 	} else if rt.Handler.In != nil {
-		op["requestBody"] = Object{"required": true, "content": s.Content(rt.Handler.In)}
+		op["requestBody"] = Object{"required": true, "content": withBinary(s.Content(rt.Handler.In), "multipart/form-data")}
 	}
 	return op
 }
@@ -119,14 +130,41 @@ func (rt *Route[Role]) responses(s *Schemas) Object {
 	for _, status := range rt.Statuses() {
 		answer := Object{"description": http.StatusText(status)}
 		if rt.Handler.Out != nil {
-			answer["content"] = s.Content(rt.Handler.Out)
+			content := s.Content(rt.Handler.Out)
 			if rt.Query.has("format") {
-				answer["content"].(Object)["text/csv"] = Object{"schema": Object{"type": "string"}}
+				content["text/csv"] = Object{"schema": Object{"type": "string"}}
 			}
+			answer["content"] = withBinary(content, "text/")
 		}
 		answers[strconv.Itoa(status)] = answer
 	}
 	return answers
+}
+
+// withBinary adds [web.Binary] to the media types of a body, unless the first is JSON or begins with known.
+// openapi-python-client knows no other types: it would skip the operation, or read its answer as a problem.
+func withBinary(content Object, known string) any {
+	media := slices.Min(slices.Collect(maps.Keys(content)))
+	if media == "application/json" || strings.HasPrefix(media, known) {
+		return content
+	}
+	return orderedContent{content, File(web.Binary)(nil)}
+}
+
+// orderedContent is written as one object with the usual media type first, since openapi-generator takes the first.
+type orderedContent struct{ usual, fallback Object }
+
+// MarshalJSON implements [json.Marshaler].
+func (c orderedContent) MarshalJSON() ([]byte, error) {
+	usual, err := json.Marshal(c.usual)
+	if err != nil {
+		return nil, err
+	}
+	fallback, err := json.Marshal(c.fallback)
+	if err != nil {
+		return nil, err
+	}
+	return slices.Concat(usual[:len(usual)-1], []byte(","), fallback[1:]), nil
 }
 
 // Body is a body that is no JSON of a type: its content by media types.
@@ -147,6 +185,10 @@ func File(media string) Body {
 	}
 }
 
+// JSONLines is a body with a JSON value in each line. It is a file, since generated Python clients refuse a string
+// whose media type does not begin with "text/".
+var JSONLines = File("application/jsonl")
+
 // anyObject is a JSON object that has no type.
 func anyObject(*Schemas) Object {
 	return Object{"application/json": Object{"schema": Object{"type": "object"}}}
@@ -159,6 +201,9 @@ type Schemas struct {
 	names    map[reflect.Type]string
 	describe Descriptions // nil outside a document
 	err      error        // of the first type that has no schema
+
+	inRequests bool                  // all answers are described
+	inAnswers  map[reflect.Type]bool // structs
 }
 
 // NewSchemas makes schemas. types have a schema of their own, such as {Type: "string"}
@@ -170,9 +215,8 @@ func NewSchemas(types map[reflect.Type]*jsonschema.Schema, names map[reflect.Typ
 		reflect.TypeFor[json.RawMessage](): {},
 		reflect.TypeFor[[]byte]():          {Type: "string", ContentEncoding: "base64"},
 	}}
-	for t, schema := range types {
-		s.types[t] = schema
-	}
+	s.inAnswers = map[reflect.Type]bool{}
+	maps.Copy(s.types, types)
 	return s
 }
 

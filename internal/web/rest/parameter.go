@@ -9,10 +9,21 @@ import (
 )
 
 // Parameter is a parameter of a query.
-type Parameter struct{ name, description string }
+type Parameter struct {
+	name, description string
+	values            []string
+}
 
 // Param describes a parameter in whole sentences, with its unit, its values and its default.
-func Param(name, description string) Parameter { return Parameter{name, description} }
+func Param(name, description string) Parameter {
+	return Parameter{name: name, description: description}
+}
+
+// OneOf gives a parameter an enum. Generated clients can send no other value.
+func (p Parameter) OneOf(values ...string) Parameter {
+	p.values = values
+	return p
+}
 
 // Query lists the parameters of a route. Generated clients take them in this order, so a new one goes to the end.
 type Query []Parameter
@@ -32,7 +43,8 @@ var (
 	After  = Param("after", "The field next of the previous page.")
 	Before = Param("before", "The field next of the previous page.")
 	Format = Param("format", "The form of the answer: json (the default), csv for programs, spreadsheet for Excel "+
-		"and LibreOffice, or spreadsheet-raw, which is a spreadsheet with the cells of csv.")
+		"and LibreOffice, or spreadsheet-raw, which is a spreadsheet with the cells of csv.").
+		OneOf("json", "csv", "spreadsheet", "spreadsheet-raw")
 	NewFolder = Param("newFolder", "With true, the backup is written even if the folder was replaced by another one.")
 
 	// AuditFilter is read by [web.AuditFilterOf].
@@ -60,7 +72,11 @@ var keyParameter = Param(KeyHeader, "A text of up to 200 bytes that identifies t
 	"payment. If the request is repeated within 7 days, it changes nothing and gets the first answer.")
 
 func (p Parameter) in(place string) Object {
-	return Object{"name": p.name, "in": place, "description": p.description, "schema": Object{"type": "string"}}
+	schema := Object{"type": "string"}
+	if p.values != nil {
+		schema["enum"] = p.values
+	}
+	return Object{"name": p.name, "in": place, "description": p.description, "schema": schema}
 }
 
 func (about *About[Role]) parameters(rt *Route[Role]) []Object {
@@ -78,7 +94,8 @@ func (about *About[Role]) pathParameters(path string) (list []Object) {
 	parts := strings.Split(path, "/")
 	for i, part := range parts {
 		if strings.HasPrefix(part, "{") && part != "{$}" {
-			p := Param(strings.Trim(part, "{}"), about.PathParameters[parts[i-1]+"/"+part]).in("path")
+			key := parts[i-1] + "/" + part
+			p := Param(strings.Trim(part, "{}"), about.PathParameters[key]).OneOf(about.PathValues[key]...).in("path")
 			p["required"] = true
 			list = append(list, p)
 		}

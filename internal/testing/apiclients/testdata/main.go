@@ -28,6 +28,7 @@ func serverUUID(url string) string {
 
 func sell(url string) *staff.Entitlement {
 	client := must(staff.NewClientWithResponses(url, staff.WithRequestEditorFn(tokenIn("muster-vendor-data"))))
+	defer func() { ok(client.GetAuditExportWithResponse(ctx)) }()
 	ok(client.PutProductsCodeWithResponse(ctx, "Reader", staff.Product{}))
 	items := []map[string]any{{"ItemId": "seats", "Product": "Reader", "Quota": 5}}
 	ok(client.PutTemplatesNameWithResponse(ctx, "basic", staff.Template{Model: new("perpetual"), Items: &items}))
