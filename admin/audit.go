@@ -33,7 +33,7 @@ func (a *auditAPI) routes() []route {
 			Costly:  true,
 			Summary: "Show who changed what, newest first"},
 		{Method: "GET", Path: "/api/v1/audit/export", Needs: access.ScopeRead,
-			Handler: rest.Plain(a.exportAudit, rest.JSONLines),
+			Handler: rest.Plain(a.exportAudit, plainText),
 			Summary: "Export the audit log as it was written, oldest first, one entry per line"},
 	}
 }
@@ -71,8 +71,7 @@ func (a *auditAPI) exportAudit(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	w.Header().Set("Content-Type", "application/jsonl")
-	w.Header().Set("Content-Disposition", `attachment; filename="muster-audit.jsonl"`)
+	web.BeginJSONLines(w, "muster-audit")
 	for _, data := range parts {
 		if _, err := w.Write(data); err != nil {
 			return nil // the reader went away

@@ -38,7 +38,7 @@ func (s *Server) signerRoutes() []route {
 		{Method: "GET", Path: "/api/v1/signatures", Needs: access.Auditor, Handler: showLog(store.Signatures),
 			Query: pageQuery, Summary: "Show every signature, newest first"},
 		{Method: "GET", Path: "/api/v1/signatures/export", Needs: access.Auditor,
-			Handler: plain(exportLog(store.Signatures), rest.JSONLines),
+			Handler: plain(exportLog(store.Signatures), plainText),
 			Costly:  true,
 			Summary: "Export the log of signatures as it was written, oldest first"},
 	}
@@ -50,7 +50,7 @@ func (s *Server) auditRoutes() []route {
 			Query:   rest.AuditFilter.With(pageQuery...),
 			Summary: "Show who changed what, newest first"},
 		{Method: "GET", Path: "/api/v1/audit/export", Needs: access.Auditor,
-			Handler: plain(exportLog(store.Audit), rest.JSONLines),
+			Handler: plain(exportLog(store.Audit), plainText),
 			Costly:  true,
 			Summary: "Export the audit log as it was written, oldest first"},
 	}
@@ -74,8 +74,7 @@ func showLog(log store.Log) rest.Handler {
 // reads a part at a time, so a slow download blocks no other request.
 func exportLog(log store.Log) func(*apiRequest) error {
 	return func(x *apiRequest) error {
-		x.w.Header().Set("Content-Type", "application/jsonl")
-		x.w.Header().Set("Content-Disposition", `attachment; filename="`+string(log)+`.jsonl"`)
+		web.BeginJSONLines(x.w, string(log))
 		out, lines := web.Patient(x.w), []string{""}
 		for after := uint64(0); len(lines) > 0; after += uint64(len(lines)) { // they are numbered from 1 on
 			err := x.Store.Read(x.r.Context(), func(tx *store.Tx) (err error) {

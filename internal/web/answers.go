@@ -40,6 +40,13 @@ func WriteTable(w http.ResponseWriter, r *http.Request, v any, file string, date
 	}
 }
 
+// BeginJSONLines sets the headers of a file with a JSON value in each line. Its type is plain text: generated Python
+// clients refuse application/jsonl, and those of oapi-codegen read it as one value.
+func BeginJSONLines(w http.ResponseWriter, file string) {
+	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
+	w.Header().Set("Content-Disposition", fmt.Sprintf("attachment; filename=%q", file+".jsonl"))
+}
+
 // PageOf reads the parameters of a page; before is 0 when none is given.
 func PageOf(r *http.Request, usual, most uint64) (before, limit uint64, err error) {
 	number := func(name string, otherwise uint64) uint64 {

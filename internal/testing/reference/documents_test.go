@@ -156,8 +156,9 @@ func checkMediaTypes(t *testing.T, document object) {
 		for part, media := range known {
 			eachObject(name, operation[part], func(at string, o object) {
 				content, ok := o["content"].(object)
-				if types := slices.Sorted(maps.Keys(content)); ok && !slices.ContainsFunc(types, media.MatchString) {
-					t.Errorf("%s has only the media types %v in its %s", at, types, part)
+				types := slices.Sorted(maps.Keys(content))
+				if ok && !slices.ContainsFunc(types, media.MatchString) || slices.Contains(types, "application/jsonl") {
+					t.Errorf("%s has the media types %v in its %s, which a generated client can't use", at, types, part)
 				}
 			})
 		}
@@ -172,7 +173,6 @@ func TestShapesForGenerators(t *testing.T) {
 		"an enum of a query":        `"enum":["day","hour","slot"]`,
 		"an enum of a path":         `"enum":["reports","authorizations","denials"]`,
 		"the values of an answer":   `"x-extensible-enum":["metrics","read","write"]`,
-		"JSON lines as a file":      `"application/jsonl":{"schema":{"format":"binary"`,
 		"text before the file type": `"text/plain":{"schema":{"type":"string"}},"application/octet-stream"`,
 	} {
 		if !strings.Contains(text.String(), want) {

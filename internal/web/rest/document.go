@@ -185,10 +185,6 @@ func File(media string) Body {
 	}
 }
 
-// JSONLines is a body with a JSON value in each line. It is a file, since generated Python clients refuse a string
-// whose media type does not begin with "text/".
-var JSONLines = File("application/jsonl")
-
 // anyObject is a JSON object that has no type.
 func anyObject(*Schemas) Object {
 	return Object{"application/json": Object{"schema": Object{"type": "object"}}}

@@ -20,7 +20,7 @@ public class Main {
 
     new AccountsApi(server).postTokens(new NewToken().name("java").scope(NewToken.ScopeEnum.READ));
     new LicensesApi(server).postVendorKeys(new staff.api.SignerApi(vendor).getSignerKey());
-    if (!Files.readString(new AuditApi(server).getAuditExport().toPath()).contains("java")) {
+    if (!new AuditApi(server).getAuditExport().contains("java")) {
       throw new AssertionError("the audit log lacks the new token");
     }
     for (Object client : new Object[] {server, vendor, buyer}) {

@@ -28,10 +28,10 @@ func serverUUID(url string) string {
 
 func sell(url string) *staff.Entitlement {
 	client := must(staff.NewClientWithResponses(url, staff.WithRequestEditorFn(tokenIn("muster-vendor-data"))))
-	defer func() { ok(client.GetAuditExportWithResponse(ctx)) }()
 	ok(client.PutProductsCodeWithResponse(ctx, "Reader", staff.Product{}))
 	items := []map[string]any{{"ItemId": "seats", "Product": "Reader", "Quota": 5}}
 	ok(client.PutTemplatesNameWithResponse(ctx, "basic", staff.Template{Model: new("perpetual"), Items: &items}))
+	ok(client.GetAuditExportWithResponse(ctx))
 	order := staff.Order{Template: new("basic")}
 	order.Customer.Name, order.Customer.Organization = new("Beta Ltd"), nil // compiles only while both are optional
 	return ok(client.PostEntitlementsWithResponse(ctx, nil, order)).JSON201

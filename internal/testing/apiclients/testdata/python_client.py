@@ -14,7 +14,7 @@ import customer_client
 import staff_client
 from admin_client.api.licenses import get_items, post_license_files, post_vendor_keys
 from admin_client.api.vendors import post_statements
-from admin_client.models import PostLicenseFilesBody, Problem
+from admin_client.models import PostLicenseFilesFilesBody, Problem
 from customer_client.api.brand import get_logo
 from customer_client.api.licenses import get_licenses_license_files_revision, post_licenses_license_statements
 from staff_client.api.brand import put_logo
@@ -58,8 +58,10 @@ def read_all(api, client):
         required = [p.name for p in parameters.values() if p.default is p.empty]
         if name.startswith("get_") and name != "get_events" and required == ["client"]:
             answer = module.sync_detailed(client=client)
-            if name.endswith(("_export", "_backup")):
-                assert ok(answer.parsed).payload.read() == answer.content != b"", name
+            if name.endswith("_export"):
+                assert [json.loads(line) for line in answer.parsed.splitlines()], name
+            if name == "get_backup":
+                assert answer.parsed.payload.read() == answer.content != b"", name
 
 
 admin = admin_client.AuthenticatedClient(sys.argv[1], Path("muster-data/local.token").read_text().strip())
@@ -71,7 +73,7 @@ customer = customer_client.AuthenticatedClient(sys.argv[3], code)
 
 ok(post_vendor_keys.sync(client=admin, body=file(ok(get_signer_key.sync(client=staff)).encode())))
 text = ok(get_licenses_license_files_revision.sync(sold, "newest", client=customer))
-ok(post_license_files.sync(client=admin, body=PostLicenseFilesBody(text)))
+ok(post_license_files.sync(client=admin, body=PostLicenseFilesFilesBody(text)))
 statement = ok(post_statements.sync(client=admin))
 ok(post_licenses_license_statements.sync(sold, client=customer, body=file(statement.encode())))
 ok(post_customer_import.sync(client=staff, body=file(b"name,organization\nGamma,G1\n")))
