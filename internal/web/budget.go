@@ -114,7 +114,8 @@ func leave(shares []*share) {
 	}
 }
 
-const kindBusy = "busy"
+// KindBusy is the kind of a [Budget]'s refusals.
+const KindBusy = "busy"
 
 // busy refuses a request before it has changed anything, see [RetryBusy].
 func busy(what string, own bool) error {
@@ -122,7 +123,7 @@ func busy(what string, own bool) error {
 	if own {
 		whose = "yours"
 	}
-	return RefuseFor(2, http.StatusServiceUnavailable, kindBusy,
+	return RefuseFor(2, http.StatusServiceUnavailable, KindBusy,
 		"the server is busy with %s of %s; try again in a few seconds", what, whose)
 }
 

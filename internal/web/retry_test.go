@@ -82,7 +82,7 @@ func TestWaitForBusyServerEnds(t *testing.T) {
 			b := &retryBed{refuse: alwaysBusy}
 			got := b.post(ctx)
 			if tries := len(b.bodies); !strings.Contains(got, "is busy") || tries < triesMin || tries > triesMax {
-				t.Errorf("%s: got %q after %d tries, want the refusal after %d to %d", name, got, tries, triesMin, triesMax)
+				t.Errorf("%s: got %q after %d tries, want busy after %d to %d", name, got, tries, triesMin, triesMax)
 			}
 		}
 		wantRefusal(t.Context(), "the limit", 75, 151)
@@ -100,7 +100,7 @@ func TestOtherFailuresAreNotRepeated(t *testing.T) {
 		io.ErrUnexpectedEOF,
 		Refuse(http.StatusServiceUnavailable, "canceled", "look whether it took effect"),
 		Refuse(http.StatusServiceUnavailable, "no-leader", "the connection to the leader broke"),
-		RefuseFor(1<<40, http.StatusServiceUnavailable, kindBusy, "come back in many years"),
+		RefuseFor(1<<40, http.StatusServiceUnavailable, KindBusy, "come back in many years"),
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			b := &retryBed{refuse: func(int) error { return failure }}

@@ -78,8 +78,9 @@ func generate(t *testing.T, dir, api, language, output, properties string) {
 		run(t, dir, "mvn", "-q", "-B", dependencyPlugin+":copy", "-Dartifact="+generator,
 			"-DoutputDirectory=.", "-Dmdep.stripVersion")
 	}
-	run(t, dir, "java", "-XX:TieredStopAtLevel=1", "-jar", jar, "generate", "-i", api+".json", "-g", language, "-o", output,
-		"-p", properties, "--global-property", "apiTests=false,modelTests=false,apiDocs=false,modelDocs=false")
+	run(t, dir, "java", "-XX:TieredStopAtLevel=1", "-jar", jar, "generate", "-i", api+".json", "-g", language,
+		"-o", output, "-p", properties,
+		"--global-property", "apiTests=false,modelTests=false,apiDocs=false,modelDocs=false")
 }
 
 // wantOutput runs a program with the addresses as its arguments.

@@ -185,7 +185,7 @@ var arrows = map[string][]string{
 	"activation/store/storetest":  {"activation/store"},
 	"internal/examples":           {},
 	"internal/testing/apiclients": {},
-	"internal/testing/reference":  {"internal/examples", "internal/manual", "internal/web/rest", "license"},
+	"internal/testing/reference":  {"internal/examples", "internal/manual", "internal/web", "internal/web/rest", "license"},
 	"internal/testing/simtime":    {"client", "internal/machine", "license", "protocol", "sdk/testserver"},
 }
 

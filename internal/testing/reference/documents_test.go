@@ -108,7 +108,7 @@ func checkTags(t *testing.T, document object) {
 	}
 	eachOperation(document, func(name string, operation object) {
 		if tags, _ := operation["tags"].([]any); len(tags) != 1 || !described[tags[0]] {
-			t.Errorf("%s has the tags %v, want one with a description; add its resource to a tag in openapi.go", name, tags)
+			t.Errorf("%s has the tags %v, want one with a description; see the tags in openapi.go", name, tags)
 		}
 	})
 }

@@ -107,12 +107,18 @@ func (about *About[Role]) operation(s *Schemas, rt *Route[Role]) Object {
 	if parameters := about.parameters(rt); len(parameters) > 0 {
 		op["parameters"] = parameters
 	}
-	if optional, ok := rt.Handler.In.(Optional); ok {
-		op["requestBody"] = Object{"required": false, "content": withBinary(s.Content(optional.Body), "multipart/form-data")}
-	} else if rt.Handler.In != nil {
-		op["requestBody"] = Object{"required": true, "content": withBinary(s.Content(rt.Handler.In), "multipart/form-data")}
+	if rt.Handler.In != nil {
+		op["requestBody"] = s.requestBody(rt.Handler.In)
 	}
 	return op
+}
+
+func (s *Schemas) requestBody(in any) Object {
+	optional, isOptional := in.(Optional)
+	if isOptional {
+		in = optional.Body
+	}
+	return Object{"required": !isOptional, "content": withBinary(s.Content(in), "multipart/form-data")}
 }
 
 // operationID is a name for generated clients: method and path.
