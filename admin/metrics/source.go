@@ -306,6 +306,7 @@ type RuntimeInfo struct {
 // nothing to show yet.
 type RuntimeHistogram struct {
 	Name, Help string
+	Labels     map[string]string // of one of several histograms with this name
 	Snapshot   func() (lowest int, counts []uint64, sum float64)
 }
 
@@ -318,13 +319,12 @@ type RuntimeValue struct {
 // NewRuntimeCollector shows src to Prometheus; register it with a Registry.
 func NewRuntimeCollector(src RuntimeSource) prometheus.Collector {
 	c := &runtimeCollector{}
-	add := func(name, help string, read func(*prometheus.Desc) prometheus.Metric, labels ...string) {
-		desc := prometheus.NewDesc(name, help, labels, nil)
+	add := func(desc *prometheus.Desc, read func(*prometheus.Desc) prometheus.Metric) {
 		c.descs = append(c.descs, desc)
 		c.reads = append(c.reads, func() prometheus.Metric { return read(desc) })
 	}
 	for _, h := range src.Histograms {
-		add(h.Name, h.Help, func(d *prometheus.Desc) prometheus.Metric {
+		add(prometheus.NewDesc(h.Name, h.Help, nil, h.Labels), func(d *prometheus.Desc) prometheus.Metric {
 			lowest, counts, sum := h.Snapshot()
 			if counts == nil {
 				return nil
@@ -334,7 +334,7 @@ func NewRuntimeCollector(src RuntimeSource) prometheus.Collector {
 	}
 	values := func(list []RuntimeValue, kind prometheus.ValueType) {
 		for _, v := range list {
-			add(v.Name, v.Help, func(d *prometheus.Desc) prometheus.Metric {
+			add(prometheus.NewDesc(v.Name, v.Help, nil, nil), func(d *prometheus.Desc) prometheus.Metric {
 				return prometheus.MustNewConstMetric(d, kind, v.Value())
 			})
 		}
@@ -342,13 +342,13 @@ func NewRuntimeCollector(src RuntimeSource) prometheus.Collector {
 	values(src.Counters, prometheus.CounterValue)
 	values(src.Gauges, prometheus.GaugeValue)
 	for _, info := range src.Infos {
-		add(info.Name, info.Help, func(d *prometheus.Desc) prometheus.Metric {
+		add(prometheus.NewDesc(info.Name, info.Help, []string{info.Label}, nil), func(d *prometheus.Desc) prometheus.Metric {
 			text := info.Text()
 			if text == "" {
 				return nil
 			}
 			return prometheus.MustNewConstMetric(d, prometheus.GaugeValue, 1, text)
-		}, info.Label)
+		})
 	}
 	return c
 }
@@ -407,6 +407,6 @@ func (p *powersOfTwo) Write(out *dto.Metric) error {
 	first, length := int32(p.lowest+1), uint32(len(p.counts)-1)
 	h.SampleCount, h.ZeroCount, h.ZeroThreshold, h.Schema = &total, &p.counts[0], &threshold, &schema
 	h.PositiveSpan = []*dto.BucketSpan{{Offset: &first, Length: &length}}
-	out.Histogram = h
+	out.Histogram, out.Label = h, prometheus.MakeLabelPairs(p.desc, nil)
 	return nil
 }

@@ -164,7 +164,7 @@ func (r *Run) Do(ctx context.Context) (*Report, error) {
 	}
 	report := NewReport(r.Command, r.Plan)
 	c := newCourse(fleet, child, r.Live)
-	if err := r.work(ctx, c, report); err != nil {
+	if err := r.workAndCompare(ctx, c, report, server); err != nil {
 		return nil, err
 	}
 	report.Series = c.series

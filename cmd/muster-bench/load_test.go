@@ -60,6 +60,9 @@ func TestLoad(t *testing.T) {
 			if code != exitOK || !strings.Contains(out, "both sides agree to the last use") {
 				t.Fatalf("code %d, %s%s", code, out, errs)
 			}
+			if !strings.Contains(out, "the server's histogram has p50 up to") {
+				t.Errorf("the answer times are not compared:\n%s", out)
+			}
 			r, err := lab.ReadReport(file + ".json")
 			if err != nil {
 				t.Fatal(err)

@@ -109,10 +109,7 @@ func (s *Stats) LimitCheckpoints(room int64, diskLow bool) {
 func newStats() *Stats {
 	s := &Stats{}
 	s.room.Store(math.MaxInt64)
-	s.BatchSize.lowest = lowestRequests
-	s.CommitSeconds.lowest = lowestSeconds
-	s.CopySeconds.lowest = lowestSeconds
-	s.EditSeconds.lowest = lowestSeconds
+	s.BatchSize.shift = lowestRequests - lowestSeconds
 	return s
 }
 

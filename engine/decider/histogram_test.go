@@ -6,7 +6,7 @@ import (
 )
 
 func TestHistogram(t *testing.T) {
-	h := Histogram{lowest: -1}
+	h := Histogram{shift: -1 - lowestSeconds}
 	for _, v := range []float64{0.1, 0.5, 0.75, 2, 3, 1e6} {
 		h.Observe(v)
 	}

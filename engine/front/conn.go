@@ -3,6 +3,7 @@ package front
 import (
 	"container/list"
 	"net/netip"
+	"time"
 
 	"muster/engine/session"
 	"muster/protocol"
@@ -32,6 +33,7 @@ type conn struct {
 
 	place   *list.Element   // in the closing order
 	greeted protocol.Ticket // given out on this connection
+	helloAt time.Duration   // when the handshake under way was read
 }
 
 // consume takes the whole records at the front of data and returns how many
@@ -100,6 +102,9 @@ func (c *conn) request(rec []byte) bool {
 		return false
 	}
 	b := c.loop.filling
+	if len(b.Decisions) == 0 {
+		b.Arrival.First = c.loop.pause.earliestArrival()
+	}
 	end := b.End()
 	plain, err := c.session.OpenRequest(b.Plain, rec)
 	if err != nil {

@@ -19,7 +19,7 @@ func (c *conn) handshake(rec []byte) bool {
 		c.write(now)
 		return again
 	}
-	c.hello = true
+	c.hello, c.helloAt = true, session.Monotonic()
 	c.loop.hellos++
 	return true
 }
@@ -76,4 +76,5 @@ func (c *conn) greet(g *session.Greeting) {
 		return
 	}
 	c.write(g.Reply)
+	c.loop.port.service.Stats.TCP.ObserveHandshake(c.helloAt)
 }

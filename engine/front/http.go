@@ -48,6 +48,7 @@ type HTTP struct {
 	unread  atomic.Int64 // bytes of answers that are being written
 	idle    sync.Pool    // of *httpBatch
 	bodies  sync.Pool    // of *bytes.Buffer
+	paused  atomic.Int64 // nanoseconds that the latest connections waited to be accepted
 
 	// Requests that have waited for the decider's beat with their connection, and those that have yet to.
 	waited, waiting httpGroups
@@ -96,7 +97,7 @@ func (h *HTTP) Start() error {
 	}
 	h.addr = l.Addr()
 	if h.pacesAccepts() {
-		l = &paced{TCPListener: l.(*net.TCPListener), wait: h.service.WaitForNextBatch}
+		l = &paced{TCPListener: l.(*net.TCPListener), wait: h.pauseAccepts}
 	}
 	connections := &web.Connections{
 		Max: h.config.ConnectionsMax, Known: h.config.Guards.ProxiedFrom, Brief: true, Grace: firstRecordSeconds * time.Second,

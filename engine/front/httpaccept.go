@@ -1,11 +1,32 @@
 package front
 
-import "net"
+import (
+	"net"
+	"time"
+
+	"muster/engine/session"
+)
 
 // pacesAccepts says whether a new connection waits for the decider's beat in place of its first request. With TLS, that
 // request comes too much later; a proxy keeps its connections.
 func (h *HTTP) pacesAccepts() bool {
 	return canPaceAccepts && h.config.TLS == nil && len(h.config.Guards.ProxiedFrom) == 0
+}
+
+// pauseAccepts waits for the next beat.
+func (h *HTTP) pauseAccepts() {
+	began := session.Monotonic()
+	h.service.WaitForNextBatch()
+	h.paused.Store(int64(session.Monotonic() - began))
+}
+
+// arrival is when a request arrived that has just been read. Its connection may have waited for the beat before.
+func (h *HTTP) arrival(waited bool) session.Arrival {
+	at := session.Monotonic()
+	if waited {
+		at -= time.Duration(h.paused.Load())
+	}
+	return session.Arrival{First: at, Last: at}
 }
 
 // paced accepts the connections that arrive between two beats together, so they share the wake-ups of threads.

@@ -67,6 +67,7 @@ func (h *HTTP) work(x *httpBatch, w http.ResponseWriter, r *http.Request, body [
 			waited = h.pacesAccepts()
 		}
 	}
+	x.Arrival = h.arrival(waited)
 	if len(x.Decisions) > 0 && !h.decide(&x.Batch, waited) {
 		return http.StatusServiceUnavailable, "The server is stopping, or its disk is very slow. Send the same records again later."
 	}
@@ -78,6 +79,7 @@ func (h *HTTP) work(x *httpBatch, w http.ResponseWriter, r *http.Request, body [
 	}
 	w.Header()["Content-Type"] = recordsHeader
 	_, _ = w.Write(x.out)
+	h.service.Stats.HTTP.ObserveBatch(&x.Batch)
 	return 0, ""
 }
 
@@ -209,12 +211,13 @@ func (h *HTTP) greet(ctx context.Context, record []byte, source netip.Addr) []by
 		h.service.Stats.Malformed.Add(1)
 		return nil
 	}
-	answer := make(greeting, 1)
+	answer, read := make(greeting, 1), session.Monotonic()
 	if now, _ := h.service.Begin(record, source, nil, answer); now != nil {
 		return now
 	}
 	select {
 	case reply := <-answer:
+		h.service.Stats.HTTP.ObserveHandshake(read)
 		return reply
 	case <-ctx.Done():
 		return protocol.AppendReject(nil, protocol.RejectBusy)

@@ -26,6 +26,7 @@ type loop struct {
 	backlog  bool                // more connections are accepted before the cycle ends
 	accepts  int                 // since the last batch
 	sleep    func(time.Duration) // until the beat
+	pause    readPause
 	ended    chan struct{}
 	out      []byte
 	nonces   protocol.Nonces
@@ -123,6 +124,7 @@ func (t *endOfCycle) Run(context.Context) error {
 	}
 	if l.waits.Swap(false) {
 		l.awaitBeat()
+		l.pause.end()
 	}
 	return nil
 }
@@ -158,6 +160,7 @@ func (l *loop) handOver() {
 		return
 	}
 	b := l.filling
+	b.Arrival.Last = l.pause.begin()
 	l.backoff.Serve(l.port.service.Uptime(), len(b.Decisions))
 	l.filling, l.spare = l.spare, nil
 	l.inFlight, l.accepts = true, 0
@@ -218,6 +221,7 @@ func (l *loop) settle(b *batch) {
 	l.inFlight = false
 	l.handOver()
 	l.write(b)
+	l.port.service.Stats.TCP.ObserveBatch(&b.Batch)
 	b.reset()
 	if l.filling == nil {
 		l.filling = b

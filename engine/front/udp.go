@@ -37,6 +37,7 @@ type udpLoop struct {
 	// Of its goroutine alone, but for the batch while the decider has it.
 	batch    datagramBatch
 	priority *priorityBatch // nil while the batch has none
+	pause    readPause
 	sessions session.Cache
 	derived  protocol.Session // of the last ticket that was not in the cache
 	forgedAt int64            // the last second of uptime with an invented ticket
@@ -118,6 +119,7 @@ func (l *udpLoop) run() {
 			continue
 		}
 		l.backoff.Serve(l.port.service.Uptime(), len(b.Decisions))
+		b.Arrival.Last = l.pause.begin()
 		if !l.port.service.Submit(b) {
 			return
 		}
@@ -129,6 +131,7 @@ func (l *udpLoop) run() {
 			b.records = b.records[:0]
 			l.unsent.Add(-1)
 			l.port.service.WaitForNextBatch()
+			l.pause.end()
 		case <-l.quit:
 			return
 		}
@@ -153,6 +156,9 @@ func (l *udpLoop) fill() error {
 		packets, err := read()
 		if err != nil {
 			return err
+		}
+		if n == 0 {
+			l.batch.Arrival.First = l.pause.earliestArrival()
 		}
 		l.take(packets)
 		l.claimPriority()
@@ -266,6 +272,7 @@ func (l *udpLoop) reply() {
 		first += d.n
 	}
 	l.flush()
+	l.port.service.Stats.UDP.ObserveBatch(&l.batch.Batch)
 }
 
 // seal makes the datagram that answers one record.

@@ -62,6 +62,8 @@ type Stats struct {
 	UnknownTickets atomic.Uint64
 	Busy           atomic.Uint64
 	Panics         atomic.Uint64
+
+	TCP, UDP, HTTP AnswerTimes
 }
 
 // New makes a service, and starts what goes on beside its callers; Close
@@ -245,6 +247,7 @@ type Batch struct {
 	Plain     []byte // opened records; requests borrow from it
 	// Occasional is how many requests come from devices that send one only now and then.
 	Occasional int
+	Arrival    Arrival
 
 	backoff *Backoff // of the front
 	decoder protocol.Decoder

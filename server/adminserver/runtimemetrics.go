@@ -7,6 +7,7 @@ import (
 	"muster/engine"
 	"muster/engine/decider"
 	"muster/engine/front"
+	"muster/engine/session"
 	"muster/internal/build"
 	"muster/server/replica"
 )
@@ -26,6 +27,27 @@ func (a *Server) limits() ([]engine.Limit, engine.History, int64) {
 	}
 	f := a.server.Decider.Fullness()
 	return f.Limits, f.History, f.Unix
+}
+
+var requestKinds = [...]string{
+	session.CheckIns: "check-in", session.Reports: "report", session.OtherRequests: "other", session.Handshakes: "handshake",
+}
+
+func answerHistograms(s *session.Stats) (list []metrics.RuntimeHistogram) {
+	const help = "Time from the arrival of a request to its answer, by transport (tcp, udp, http) and kind (check-in, " +
+		"report, handshake, other). The wait in the socket is estimated. Pings and the answer 'busy' are left out."
+	for transport, times := range map[string]*session.AnswerTimes{"tcp": &s.TCP, "udp": &s.UDP, "http": &s.HTTP} {
+		for kind, name := range requestKinds {
+			if transport == "udp" && kind == session.Handshakes { // a handshake needs a connection
+				continue
+			}
+			list = append(list, metrics.RuntimeHistogram{
+				Name: "muster_answer_seconds", Help: help, Snapshot: times[kind].Snapshot,
+				Labels: map[string]string{"transport": transport, "kind": name},
+			})
+		}
+	}
+	return list
 }
 
 // runtimeSource is what the process shows in metrics beside licensing.
@@ -65,12 +87,12 @@ func (a *Server) runtimeSource() metrics.RuntimeSource {
 	}
 	f, u, s := &n.Port.Stats, &n.Port.UDP, &n.Service.Stats
 	return metrics.RuntimeSource{
-		Histograms: []metrics.RuntimeHistogram{
+		Histograms: append(answerHistograms(s),
 			histogram("muster_batch_requests", "Requests that one event loop handed to the engine at once.", func(s *decider.Stats) *decider.Histogram { return &s.BatchSize }),
 			histogram("muster_journal_commit_seconds", "Time to write and sync one journal entry.", func(s *decider.Stats) *decider.Histogram { return &s.CommitSeconds }),
 			histogram("muster_checkpoint_pause_seconds", "Pause of the engine at the start of a checkpoint, and for each of its steps.", func(s *decider.Stats) *decider.Histogram { return &s.CopySeconds }),
 			histogram("muster_edit_seconds", "Time that the engine spent on one edit or query of an operator. Devices wait meanwhile.", func(s *decider.Stats) *decider.Histogram { return &s.EditSeconds }),
-		},
+		),
 		Counters: append(cluster.Counters,
 			decided("muster_journal_entries_total", "Journal entries written.", func(s *decider.Stats) *atomic.Uint64 { return &s.Entries }),
 			decided("muster_journal_written_bytes_total", "Bytes of effects written to the journal.", func(s *decider.Stats) *atomic.Uint64 { return &s.EntryBytes }),

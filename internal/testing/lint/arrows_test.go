@@ -105,7 +105,7 @@ var arrows = map[string][]string{
 		"license", "license/ledger", "server/parts", "storage", "storage/cluster", "storage/raftlog", "internal/accept", "internal/owner", "internal/problems",
 	},
 	"server/adminserver": {
-		"admin", "internal/backups", "admin/metrics", "admin/portal", "engine", "engine/catalog", "engine/decider", "engine/front", "internal/build", "internal/accounts", "internal/certificate", "internal/files", "internal/outbound", "internal/web",
+		"admin", "internal/backups", "admin/metrics", "admin/portal", "engine", "engine/catalog", "engine/decider", "engine/front", "engine/session", "internal/build", "internal/accounts", "internal/certificate", "internal/files", "internal/outbound", "internal/web",
 		"license", "license/ledger", "server/parts", "server/replica", "storage", "internal/accept", "internal/problems", "internal/monitoring",
 	},
 	"server":                   {"admin", "internal/backups", "engine", "engine/decider", "engine/front", "engine/session", "internal/certificate", "internal/machine", "internal/notices", "license", "protocol", "server/adminserver", "server/parts", "server/replica", "storage", "storage/cluster", "internal/problems", "engine/catalog", "internal/memory", "internal/diskspace", "internal/build"},
