@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -58,6 +59,20 @@ func (b *bed) wantAdvice(want ...string) (report Report) {
 	return report
 }
 
+// wantRunsOut checks the labels and values of the forecasts in the metrics.
+func (b *bed) wantRunsOut(want ...string) {
+	b.t.Helper()
+	var got []string
+	for line := range strings.SplitSeq(b.metrics(), "\n") {
+		if sample, found := strings.CutPrefix(line, "muster_item_runs_out_timestamp_seconds"); found {
+			got = append(got, sample)
+		}
+	}
+	if !slices.Equal(got, want) {
+		b.t.Errorf("the metrics have the forecasts %q, want %q", got, want)
+	}
+}
+
 func (b *bed) scanDaily(project string, days int, count uint32) {
 	for range days {
 		b.scans(project, count)
@@ -88,6 +103,8 @@ func TestTwoPacksRunOutTogether(t *testing.T) { // [STAT-8] [PLAN-1]
 	if own == nil || joint == nil || joint.Day <= own.Day {
 		t.Errorf("forecast of the first pack %+v, of both %+v; want a later day for both", own, joint)
 	}
+	day, _ := time.Parse(time.DateOnly, joint.Day)
+	b.wantRunsOut(fmt.Sprintf(`{item="1001/b"} %g`, float64(day.Unix())))
 	b.scanDaily(project, 15, 2) // the second pack has only five days of history
 	b.wantNewAlerts(alerts.RunsOut, "1001/b: 10 of 60 scans used; at this pace")
 }
@@ -100,6 +117,7 @@ func TestRenewalStartsBeforePackRunsOut(t *testing.T) { // [STAT-8] [PLAN-1]
 	b.scanDaily(project, 40, 2)
 	b.wantNewAlerts(alerts.RunsOut)
 	b.wantAdvice("nothing to do")
+	b.wantRunsOut()
 }
 
 func TestTwoPurchasesOfFloatingSeats(t *testing.T) { // [STAT-8]

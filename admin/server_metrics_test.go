@@ -5,10 +5,12 @@ import (
 	"io"
 	"net/http/httptest"
 	"net/netip"
+	"regexp"
 	"strings"
 	"testing"
 
 	"muster/engine"
+	"muster/protocol"
 )
 
 const wantMetrics = `# HELP muster_alert_deliveries_pending Pending deliveries of alert messages.
@@ -35,7 +37,7 @@ muster_backup_interval_seconds 86400
 # HELP muster_backup_last_timestamp_seconds When the last complete backup was made, by schedule, manually or as a download; 0: none is known.
 # TYPE muster_backup_last_timestamp_seconds gauge
 muster_backup_last_timestamp_seconds 0
-# HELP muster_decisions_total Check-ins and reports decided since the process started, by project (empty: none) and code (0: granted or accepted).
+# HELP muster_decisions_total Check-ins and reports decided since the process started, by project (empty: none) and code (0: granted or accepted). Prometheus gets a new series as 0 first, so that increase() sees its first event.
 # TYPE muster_decisions_total counter
 muster_decisions_total{code="0",project="2001-100001"} 2
 muster_decisions_total{code="101",project=""} 2
@@ -51,10 +53,10 @@ muster_item_end_timestamp_seconds{item="1001/scan"} 1.8309024e+09
 # TYPE muster_item_expiry_timestamp_seconds gauge
 muster_item_expiry_timestamp_seconds{item="1001/device-yearly"} 1.8302976e+09
 muster_item_expiry_timestamp_seconds{item="1001/scan"} 1.8302976e+09
-# HELP muster_item_info Always 1: the item's product and charge way.
+# HELP muster_item_info Always 1: the item's name, product and charge way.
 # TYPE muster_item_info gauge
-muster_item_info{charge_way="device-yearly",item="1001/device-yearly",product="DBR"} 1
-muster_item_info{charge_way="scan",item="1001/scan",product="DBR"} 1
+muster_item_info{charge_way="device-yearly",item="1001/device-yearly",item_name="DBR (1001/device-yearly)",product="DBR"} 1
+muster_item_info{charge_way="scan",item="1001/scan",item_name="DBR (1001/scan)",product="DBR"} 1
 # HELP muster_item_limit Quota plus tolerance. At this value, devices get error 120.
 # TYPE muster_item_limit gauge
 muster_item_limit{item="1001/device-yearly"} 110
@@ -74,6 +76,18 @@ muster_item_used{item="1001/scan"} 62
 # TYPE muster_item_uses gauge
 muster_item_uses{item="1001/device-yearly"} 0
 muster_item_uses{item="1001/scan"} 62
+# HELP muster_item_wait_seconds_total Total waiting time of the devices that have left the queue.
+# TYPE muster_item_wait_seconds_total counter
+muster_item_wait_seconds_total{item="1001/device-yearly"} 0
+# HELP muster_item_waiting Devices in the queue for a seat; only for items with seats.
+# TYPE muster_item_waiting gauge
+muster_item_waiting{item="1001/device-yearly"} 0
+# HELP muster_item_waits_given_up_total How often a device stopped waiting without a seat.
+# TYPE muster_item_waits_given_up_total counter
+muster_item_waits_given_up_total{item="1001/device-yearly"} 0
+# HELP muster_item_waits_total How often a device began to wait for a seat.
+# TYPE muster_item_waits_total counter
+muster_item_waits_total{item="1001/device-yearly"} 0
 # HELP muster_problems Health problems of the server, by kind. The command "status" says what to do.
 # TYPE muster_problems gauge
 muster_problems{kind="alerts"} 0
@@ -93,6 +107,9 @@ muster_problems{kind="orders"} 0
 muster_problems{kind="restored"} 0
 muster_problems{kind="setting"} 0
 muster_problems{kind="vendor"} 0
+# HELP muster_project_info Always 1: the project's name.
+# TYPE muster_project_info gauge
+muster_project_info{project="2001-100001",project_name="DBR"} 1
 # HELP muster_project_item_seats Seats of the item that devices hold through the project.
 # TYPE muster_project_item_seats gauge
 muster_project_item_seats{item="1001/device-yearly",project="2001-100001"} 0
@@ -101,6 +118,10 @@ muster_project_item_seats{item="1001/scan",project="2001-100001"} 1
 # TYPE muster_project_item_uses gauge
 muster_project_item_uses{item="1001/device-yearly",project="2001-100001"} 0
 muster_project_item_uses{item="1001/scan",project="2001-100001"} 62
+# HELP muster_refusals_total Refusals of all projects since the process started, by code and its name. Each code has a series from the start.
+# TYPE muster_refusals_total counter
+muster_refusals_total{code="101",reason="no-such-project"} 2
+muster_refusals_total{code="120",reason="limit-exceeded"} 3
 `
 
 func TestMetrics(t *testing.T) { // [STAT-3]
@@ -125,7 +146,11 @@ func TestMetrics(t *testing.T) { // [STAT-3]
 	if err != nil {
 		t.Fatal(err)
 	}
-	if string(got) != wantMetrics {
+	zeros := regexp.MustCompile(`muster_refusals_total.* 0\n`)
+	if n, want := len(zeros.FindAll(got, -1)), len(protocol.RefusalNames())-2; n != want {
+		t.Errorf("%d codes have 0 refusals, want %d", n, want)
+	}
+	if got = zeros.ReplaceAll(got, nil); string(got) != wantMetrics {
 		t.Errorf("metrics:\n%s\nwant:\n%s", got, wantMetrics)
 	}
 }

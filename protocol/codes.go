@@ -1,6 +1,9 @@
 package protocol
 
-import "fmt"
+import (
+	"fmt"
+	"maps"
+)
 
 // Code is a licensing verdict that reaches a device. Values are frozen: client
 // applications test for them (domain section 6).
@@ -77,6 +80,13 @@ var codeNames = map[Code]string{
 	ProjectDisabled:    "project disabled",
 	BorrowForbidden:    "borrowing forbidden",
 	NotAllowed:         "not on the allow list",
+}
+
+// RefusalNames returns the short name of each code but OK.
+func RefusalNames() map[Code]string {
+	names := maps.Clone(codeNames)
+	delete(names, OK)
+	return names
 }
 
 // String returns the code's short name with its number.

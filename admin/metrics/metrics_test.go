@@ -76,7 +76,7 @@ muster_journal_entries_total 42
 // source is a ledger with an item of each form, and a project with them.
 func source() Source {
 	file := &license.File{LicenseID: "1001"}
-	cat := &catalog.Catalog{Items: []*catalog.Item{nil}, Projects: []*catalog.Project{nil, {Ordinal: 1, ID: "2001-1001"}}}
+	cat := &catalog.Catalog{Items: []*catalog.Item{nil}, Projects: []*catalog.Project{nil, {Ordinal: 1, ID: "2001-1001"}, nil}}
 	for _, way := range []license.ChargeWay{license.Scan, license.ConcurrentDevice} {
 		item := license.NewItem(way)
 		item.ID, item.Product, item.Quota = way.String(), "DBR", 100
@@ -92,8 +92,10 @@ func source() Source {
 		Tallies: func(visit func(uint32, engine.Code, uint64)) {
 			visit(1, 0, 5)
 			visit(0, 101, 1)
+			visit(2, 106, 4) // a deleted project
 			visit(77, 101, 2) // a project that the catalog does not have
 		},
+		RunsOut: func(*catalog.Item, catalog.Cover, int64) int64 { return 0 },
 		Upkeep: monitoring.Upkeep{
 			Problems: func() []problems.Lasting { return nil },
 			Backups:  func() *backups.Health { return &backups.Health{Last: 1000, Failed: true} },
@@ -122,7 +124,7 @@ muster_alert_met{rule="uses",subject="1001/scan",threshold="60"} 1
 # HELP muster_alerts_evaluated_timestamp_seconds When usage alerts were last evaluated; 0: not since the start.
 # TYPE muster_alerts_evaluated_timestamp_seconds gauge
 muster_alerts_evaluated_timestamp_seconds 1234
-# HELP muster_decisions_total Check-ins and reports decided since the process started, by project (empty: none) and code (0: granted or accepted).
+# HELP muster_decisions_total Check-ins and reports decided since the process started, by project (empty: none) and code (0: granted or accepted). Prometheus gets a new series as 0 first, so that increase() sees its first event.
 # TYPE muster_decisions_total counter
 muster_decisions_total{code="0",project="2001-1001"} 5
 muster_decisions_total{code="101",project=""} 3

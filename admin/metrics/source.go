@@ -8,7 +8,7 @@
 // scrape costs devices nothing.
 //
 // Labels are bounded by what the operator and the vendor made: projects, items, the
-// codes of the protocol, and thresholds. docs/operate/monitoring.md names the main metrics.
+// codes of the protocol, and thresholds. docs/reference/metrics.md lists the metrics.
 package metrics
 
 import (
@@ -23,6 +23,7 @@ import (
 	"muster/admin/alerts"
 	"muster/engine"
 	"muster/engine/catalog"
+	"muster/internal/itemwords"
 	"muster/internal/monitoring"
 )
 
@@ -30,11 +31,10 @@ import (
 // vendor made: projects, items, the items of projects, the codes of the protocol,
 // and thresholds; docs/operate/monitoring.md says how many series that is.
 var (
-	descDecisions = prometheus.NewDesc("muster_decisions_total",
-		"Check-ins and reports decided since the process started, by project (empty: none) and code (0: granted or accepted).",
-		[]string{"project", "code"}, nil)
-
-	descItem = prometheus.NewDesc("muster_item_info", "Always 1: the item's product and charge way.", []string{"item", "product", "charge_way"}, nil)
+	descItem = prometheus.NewDesc("muster_item_info", "Always 1: the item's name, product and charge way.",
+		[]string{"item", "item_name", "product", "charge_way"}, nil)
+	descProject = prometheus.NewDesc("muster_project_info", "Always 1: the project's name.",
+		[]string{"project", "project_name"}, nil)
 
 	descUses        = itemDesc("muster_item_uses", "Scans or pages counted in the item's life; if its quota starts again, in the current period.")
 	descUsed        = itemDesc("muster_item_used", "Scans or pages that are charged: uses + not reported - rejected.")
@@ -49,7 +49,7 @@ var (
 		"When the quota starts again; only for items that have a next period.")
 	descSurplus   = itemDesc("muster_item_surplus_seats", "Seats beyond the quota, a cap or a reserve; only for items with such seats.")
 	descSuspended = itemDesc("muster_item_suspended", "Always 1; only for suspended items, which answer error 113.")
-	descWaiting   = itemDesc("muster_item_waiting", "Devices in the queue for a seat; only for items that devices have waited for.")
+	descWaiting   = itemDesc("muster_item_waiting", "Devices in the queue for a seat; only for items with seats.")
 	descWaits     = itemDesc("muster_item_waits_total", "How often a device began to wait for a seat.")
 	descGivenUp   = itemDesc("muster_item_waits_given_up_total", "How often a device stopped waiting without a seat.")
 	descWaited    = itemDesc("muster_item_wait_seconds_total", "Total waiting time of the devices that have left the queue.")
@@ -60,6 +60,13 @@ var (
 	descRenewed = itemDesc("muster_item_renewed", "Always 1; only for items that another item fully replaces at their end.")
 	descSupply  = itemDesc("muster_item_supply_used_ratio",
 		"The used share of all quotas, or overuse budgets, that serve the item's requests; only for items that share requests with other items.")
+
+	descRunsOut = itemDesc("muster_item_runs_out_timestamp_seconds",
+		"The day on which the quota or overuse budget is forecast to be used up; only if that is before it expires or "+
+			"starts again. Of items that serve the same requests, one has the day for all.")
+	descLapsed = prometheus.NewDesc("muster_item_lapsed",
+		"Always 1: the item has expired or was revoked (cause), and an enabled project has no replacement for it. "+
+			"Archived licenses are left out.", []string{"item", "cause"}, nil)
 
 	descTokens = prometheus.NewDesc("muster_item_module_tokens",
 		"Tokens that devices hold for a module (none: the base product); only for token pools.",
@@ -91,9 +98,11 @@ type Source struct {
 	Catalog func() *catalog.Catalog // of the last durable batch; nil before recovery is done
 	// Tallies counts decisions, as engine.Core.Tallies does; it is called only while
 	// there is a catalog.
-	Tallies   func(visit func(project uint32, code engine.Code, n uint64))
-	Now       func() int64 // unix seconds
-	Alerts    func() Alerts
+	Tallies func(visit func(project uint32, code engine.Code, n uint64))
+	Now     func() int64 // unix seconds
+	Alerts  func() Alerts
+	// RunsOut is the unix second of an item's forecast, as usage.Outlooks.RunsOut returns it; 0: there is none.
+	RunsOut   func(i *catalog.Item, cover catalog.Cover, now int64) int64
 	Upkeep    monitoring.Upkeep
 	Selection *Selection
 }
@@ -125,7 +134,7 @@ func (c *collector) Describe(ch chan<- *prometheus.Desc) {
 		descDecisions, descItem, descUses, descQuota, descLimit, descSeats, descSpent, descBudget, descDisputed, descSetAside, descNotReported, descExpiry, descEnd,
 		descUsed, descPeriodEnd, descSurplus, descWaiting, descWaits, descGivenUp, descWaited,
 		descProjectUses, descProjectSeats, descMet, descEvaluated, descDeliveries, descUndelivered,
-		descSuspended, descRenewed, descSupply, descTokens,
+		descSuspended, descRenewed, descSupply, descTokens, descRefusals, descProject, descRunsOut, descLapsed,
 	} {
 		ch <- d
 	}
@@ -147,7 +156,7 @@ func (c *collector) Collect(ch chan<- prometheus.Metric) {
 		for module, n := range cat.HeldTokens(item) {
 			ch <- prometheus.MustNewConstMetric(descTokens, prometheus.GaugeValue, float64(n), item.Name(), module)
 		}
-		collectCover(item, succession.Of(item), ch)
+		c.collectCover(cat, item, succession.Of(item), now, ch)
 		if n := cat.Surplus(item, now); n > 0 {
 			ch <- prometheus.MustNewConstMetric(descSurplus, prometheus.GaugeValue, float64(n), item.Name())
 		}
@@ -159,7 +168,16 @@ func (c *collector) Collect(ch chan<- prometheus.Metric) {
 	c.Upkeep.Collect(ch)
 }
 
-func collectCover(i *catalog.Item, cover catalog.Cover, ch chan<- prometheus.Metric) {
+// collectCover sends the series of an item that depend on other items.
+func (c *collector) collectCover(
+	cat *catalog.Catalog, i *catalog.Item, cover catalog.Cover, now int64, ch chan<- prometheus.Metric,
+) {
+	if at := c.RunsOut(i, cover, now); at != 0 {
+		ch <- prometheus.MustNewConstMetric(descRunsOut, prometheus.GaugeValue, float64(at), i.Name())
+	}
+	if cause := lapse(cat, i, cover, now); cause != "" {
+		ch <- prometheus.MustNewConstMetric(descLapsed, prometheus.GaugeValue, 1, i.Name(), cause)
+	}
 	if cover.Renewed() {
 		ch <- prometheus.MustNewConstMetric(descRenewed, prometheus.GaugeValue, 1, i.Name())
 	}
@@ -170,6 +188,7 @@ func collectCover(i *catalog.Item, cover catalog.Cover, ch chan<- prometheus.Met
 }
 
 func collectProject(p *catalog.Project, ch chan<- prometheus.Metric) {
+	ch <- prometheus.MustNewConstMetric(descProject, prometheus.GaugeValue, 1, p.ID, p.Name)
 	for _, i := range p.Items {
 		usage := i.Usage.Of(p.Ordinal)
 		ch <- prometheus.MustNewConstMetric(descProjectUses, prometheus.GaugeValue, float64(usage.Uses.Load()), p.ID, i.Name())
@@ -185,55 +204,25 @@ func (c *collector) collectAlerts(ch chan<- prometheus.Metric) {
 	}
 	ch <- prometheus.MustNewConstMetric(descEvaluated, prometheus.GaugeValue, float64(a.Evaluated))
 	for _, d := range a.Deliveries {
-		ch <- prometheus.MustNewConstMetric(descDeliveries, prometheus.CounterValue, float64(d.Delivered), d.Channel, "delivered")
-		ch <- prometheus.MustNewConstMetric(descDeliveries, prometheus.CounterValue, float64(d.Failed), d.Channel, "failed")
+		ch <- counter(descDeliveries, d.Delivered, d.Channel, "delivered")
+		ch <- counter(descDeliveries, d.Failed, d.Channel, "failed")
 	}
 	ch <- prometheus.MustNewConstMetric(descUndelivered, prometheus.GaugeValue, float64(a.Pending))
 }
 
-// collectDecisions adds up what is not of a project with series, so
-// that no label set is sent twice.
-func (c *collector) collectDecisions(projects []*catalog.Project, ch chan<- prometheus.Metric) {
-	type labels struct {
-		project string
-		code    engine.Code
-	}
-	counts := map[labels]uint64{}
-	if c.Selection != nil {
-		counts[labels{"", engine.NoRoom}] = 0
-	}
-	for _, p := range projects {
-		if p != nil {
-			counts[labels{p.ID, engine.NoRoom}] = 0 // increase() of Prometheus counts the first refusal only after a 0
-		}
-	}
-	c.Tallies(func(project uint32, code engine.Code, n uint64) {
-		l := labels{code: code}
-		if project < uint32(len(projects)) && projects[project] != nil {
-			l.project = projects[project].ID
-		}
-		counts[l] += n
-	})
-	for l, n := range counts {
-		ch <- prometheus.MustNewConstMetric(descDecisions, prometheus.CounterValue, float64(n), l.project, strconv.Itoa(int(l.code)))
-	}
-}
-
 func collectQueue(i *catalog.Item, ch chan<- prometheus.Metric) {
-	counter := func(d *prometheus.Desc, n uint64) {
-		ch <- prometheus.MustNewConstMetric(d, prometheus.CounterValue, float64(n), i.Name())
-	}
 	ch <- prometheus.MustNewConstMetric(descWaiting, prometheus.GaugeValue, float64(i.Usage.Waiting.Load()), i.Name())
-	counter(descWaits, i.Usage.Waits.Load())
-	counter(descGivenUp, i.Usage.WaitsGivenUp.Load())
-	counter(descWaited, i.Usage.WaitSeconds.Load())
+	ch <- counter(descWaits, i.Usage.Waits.Load(), i.Name())
+	ch <- counter(descGivenUp, i.Usage.WaitsGivenUp.Load(), i.Name())
+	ch <- counter(descWaited, i.Usage.WaitSeconds.Load(), i.Name())
 }
 
 func collectItem(i *catalog.Item, ch chan<- prometheus.Metric) {
 	gauge := func(d *prometheus.Desc, v float64) {
 		ch <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, v, i.Name())
 	}
-	ch <- prometheus.MustNewConstMetric(descItem, prometheus.GaugeValue, 1, i.Name(), i.Product, i.ChargeWay.String())
+	title := itemwords.Title(i.Description, i.Product, i.Name())
+	ch <- prometheus.MustNewConstMetric(descItem, prometheus.GaugeValue, 1, i.Name(), title, i.Product, i.ChargeWay.String())
 	gauge(descUses, float64(i.Usage.Uses.Load()))
 	gauge(descQuota, float64(i.Quota))
 	gauge(descLimit, float64(i.Limit()))
@@ -258,7 +247,7 @@ func collectItem(i *catalog.Item, ch chan<- prometheus.Metric) {
 	if from := i.Usage.PeriodFrom.Load(); from != 0 && i.NextPeriod(from) != 0 {
 		gauge(descPeriodEnd, float64(i.NextPeriod(from)))
 	}
-	if i.Usage.Waits.Load() > 0 || i.Usage.Waiting.Load() > 0 {
+	if i.TakesSeats() {
 		collectQueue(i, ch)
 	}
 	gauge(descExpiry, float64(i.Expiry))
@@ -281,7 +270,12 @@ func NewRegistry(version string) *Registry {
 }
 
 // Handler serves the registry's metrics.
-func (r *Registry) Handler(log *slog.Logger) http.Handler { return monitoring.Handler(r, log) }
+func (r *Registry) Handler(log *slog.Logger) http.Handler {
+	series := trackNewSeries(r)
+	return http.HandlerFunc(func(w http.ResponseWriter, request *http.Request) {
+		monitoring.Handler(series.gathererFor(request), log).ServeHTTP(w, request)
+	})
+}
 
 // RuntimeSource is what else the process counts: the decider, the journal, the
 // front of devices. Names are whole metric names, those of Counters end in

@@ -210,6 +210,20 @@ func (all *Outlooks) JointForecast(i *catalog.Item, cover catalog.Cover, now int
 	return forecastView(i, cover, o.Outlook, o.at)
 }
 
+// RunsOut is the unix second at which the forecast day begins on which an item is used up, together with its cover.
+// It is 0 if the quota lasts, or if there is no forecast.
+func (all *Outlooks) RunsOut(i *catalog.Item, cover catalog.Cover, now int64) int64 {
+	f := all.JointForecast(i, cover, now)
+	if cover.Supply == nil && !renewalStartsEarly(i, cover, now) {
+		f = all.Forecast(i, now)
+	}
+	if f == nil || !f.BeforeExpiry || f.Day == "" {
+		return 0
+	}
+	day, _ := time.Parse(time.DateOnly, f.Day) // describeOutlook wrote it
+	return day.Unix()
+}
+
 func (all *Outlooks) storeFor(cover catalog.Cover) *sync.Map {
 	if cover.Supply != nil {
 		return &all.joint

@@ -5,10 +5,12 @@ package monitoring
 import (
 	"log/slog"
 	"net/http"
+	"slices"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
+	dto "github.com/prometheus/client_model/go"
 
 	"muster/internal/backups"
 	"muster/internal/problems"
@@ -37,11 +39,21 @@ func NewRegistry(version string) *prometheus.Registry {
 
 // Handler serves a registry's metrics.
 func Handler(r prometheus.Gatherer, log *slog.Logger) http.Handler {
-	return promhttp.HandlerFor(r, promhttp.HandlerOpts{
+	return promhttp.HandlerFor(withoutClash{r}, promhttp.HandlerOpts{
 		EnableOpenMetrics: true,                     // for scrapers that ask for it
 		ErrorHandling:     promhttp.ContinueOnError, // what can be read is shown, the rest is logged
 		ErrorLog:          errorLog{slog.NewLogLogger(log.Handler(), slog.LevelError)},
 	})
+}
+
+// withoutClash leaves out the gauge go_memstats_alloc_bytes. In OpenMetrics it has the same family name as the counter
+// go_memstats_alloc_bytes_total, so strict parsers refuse the whole answer. go_memstats_heap_alloc_bytes has its value.
+type withoutClash struct{ prometheus.Gatherer }
+
+func (g withoutClash) Gather() ([]*dto.MetricFamily, error) {
+	families, err := g.Gatherer.Gather()
+	clashes := func(f *dto.MetricFamily) bool { return f.GetName() == "go_memstats_alloc_bytes" }
+	return slices.DeleteFunc(families, clashes), err
 }
 
 // errorLog leaves out that a scraper has gone. That is a line for each metric, with which it could fill the log.

@@ -121,7 +121,7 @@ var arrows = map[string][]string{
 	"internal/manpages":        {"internal/build"},
 	"internal/monitoring":      {"internal/backups", "internal/problems", "internal/web"},
 	"admin/usage":              {"admin/alerts", "admin/objects", "engine", "engine/catalog", "internal/forecast", "internal/quota", "internal/web", "license", "protocol"},
-	"admin/metrics":            {"admin/alerts", "engine", "engine/catalog", "license", "internal/problems", "internal/monitoring"},
+	"admin/metrics":            {"admin/alerts", "engine", "engine/catalog", "license", "protocol", "internal/problems", "internal/monitoring"},
 	"admin/objects":            {"engine", "engine/catalog"},
 	"admin/admintest":          {"engine", "engine/catalog", "license"},
 	"admin/portal":             {"internal/pasted", "admin", "admin/access", "admin/alerts", "admin/audit", "internal/backups", "admin/signon", "internal/chain", "internal/input", "internal/accounts", "internal/accounts/forms", "internal/outbound", "internal/web", "internal/web/help", "internal/web/pages", "license", "internal/problems"},
