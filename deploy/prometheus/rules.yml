@@ -194,18 +194,33 @@ groups:
         annotations:
           summary: "{{ $labels.subject }}: {{ $labels.rule }} met the threshold {{ $labels.threshold }}"
           remedy: "muster help MusterThresholdMet"
+      - alert: MusterDevicesRefused
+        # The operator asked for the refusals 160, 161, 162 and 164.
+        expr: increase(muster_decisions_total{code!~"0|160|161|162|164"}[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "devices{{ with $labels.project }} of project {{ . }}{{ end }}{{ with printf \"muster_project_info{project='%s'}\" $labels.project | query }} ({{ . | first | label \"project_name\" }}){{ end }} are refused with error {{ $labels.code }}"
+          remedy: "muster help MusterDevicesRefused"
       - alert: MusterQuotaExhausted
+        # One refusal stays in the range for 15 minutes, so a short peak of floating seats is only a warning.
         expr: increase(muster_decisions_total{code="120"}[15m]) > 0
+        for: 20m
         labels: {severity: critical}
         annotations:
-          summary: "devices of project {{ $labels.project }} are refused: the quota is exhausted (120)"
+          summary: "devices{{ with $labels.project }} of project {{ . }}{{ end }}{{ with printf \"muster_project_info{project='%s'}\" $labels.project | query }} ({{ . | first | label \"project_name\" }}){{ end }} keep being refused: the quota is exhausted (120)"
           remedy: "muster help MusterQuotaExhausted"
       - alert: MusterItemExpired
-        expr: muster_item_expiry_timestamp_seconds < time() and muster_item_end_timestamp_seconds > time() unless muster_item_renewed
+        expr: muster_item_lapsed{cause="expired"}
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.item }} expired and serves its grace"
+          summary: "{{ $labels.item }} has expired and is not renewed; after its grace, devices are refused (111)"
           remedy: "muster help MusterItemExpired"
+      - alert: MusterItemRevoked
+        expr: muster_item_lapsed{cause="revoked"}
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.item }} was revoked and is not replaced, so devices are refused (113)"
+          remedy: "muster help MusterItemRevoked"
       - alert: MusterAlertsUndelivered
         expr: muster_alert_deliveries_pending > 0
         for: 30m

@@ -124,7 +124,8 @@ func rulesTest(name string, rest, state scraped, fire []string) string {
 	}
 	expect(phase-1, nil)
 	expect(phase+20, filter(fire, func(a string) bool { return !late[a] }))
-	expect(2*phase-1, filter(fire, func(a string) bool { return !brief[a] }))
+	lasts := slices.Contains(fire, "MusterQuotaExhausted") // the refusals go on
+	expect(2*phase-1, filter(fire, func(a string) bool { return !brief[a] || lasts }))
 	expect(3*phase-1, nil)
 	return b.String()
 }
@@ -160,8 +161,8 @@ func filter(list []string, f func(string) bool) (some []string) {
 }
 
 var (
-	late  = map[string]bool{"MusterAlertsUndelivered": true, "MusterAlertsNotEvaluated": true} // after half an hour
-	brief = map[string]bool{"MusterQuotaExhausted": true, "MusterPanics": true, "MusterRestarts": true}
+	late  = map[string]bool{"MusterAlertsUndelivered": true, "MusterAlertsNotEvaluated": true, "MusterQuotaExhausted": true} // after 20 minutes or more
+	brief = map[string]bool{"MusterDevicesRefused": true, "MusterPanics": true, "MusterRestarts": true}
 )
 
 // Each rule fires in the state that it is for, and stops afterwards, on series of a real cluster: at rest, with
@@ -227,7 +228,12 @@ func TestRules(t *testing.T) {
 	problem := func(kind string) map[string]string {
 		return map[string]string{`muster_problems{instance="node-a",job="muster",kind="` + kind + `"}`: "1"}
 	}
-	decisions := `muster_decisions_total{code="120",instance="node-a",job="muster",project="200001-1"}`
+	lapsed := func(cause string) map[string]string {
+		return map[string]string{`muster_item_lapsed{cause="` + cause + `",instance="node-a",item="x",job="muster"}`: "1"}
+	}
+	refusals := func(code, values string) map[string]string {
+		return map[string]string{`muster_decisions_total{code="` + code + `",instance="node-a",job="muster",project="200001-1"}`: values}
+	}
 	items := `muster_limit_used{instance="node-a",job="muster",limit="items"}`
 	scenarios := map[string]scenario{
 		"one node is down":            {oneAway, []string{"MusterClusterAtItsLast", "MusterClusterNodeAway", "MusterDown"}},
@@ -257,15 +263,14 @@ func TestRules(t *testing.T) {
 		"connections are refused":  edit("MusterTurnsAway", map[string]string{"muster_connections_refused_total": "0+600x59"}),
 		"files are short":          edit("MusterFilesShort", map[string]string{"process_open_fds": "99", "process_max_fds": "100"}),
 		"alerts are not delivered": edit("MusterAlertsUndelivered", map[string]string{"muster_alert_deliveries_pending": "3"}),
-		"a quota is exhausted":     edit("MusterQuotaExhausted", map[string]string{decisions: "0x9 1x49"}),
+		"a quota is exhausted":     {rest.with(refusals("120", "0+1x59")), []string{"MusterDevicesRefused", "MusterQuotaExhausted"}},
+		"a pool is full once":      edit("MusterDevicesRefused", refusals("120", "0x9 1x49")),
+		"a password is wrong":      edit("MusterDevicesRefused", refusals("102", "0x9 1x49")),
+		"a client is blocked":      {rest.with(refusals("161", "0+1x59")), nil},
 		"a threshold is met":       edit("MusterThresholdMet", map[string]string{`muster_alert_met{instance="node-a",job="muster",rule="usage",subject="x",threshold="80"}`: "1"}),
-		"an item has expired":      edit("MusterItemExpired", map[string]string{`muster_item_expiry_timestamp_seconds{instance="node-a",item="x",job="muster"}`: "10", `muster_item_end_timestamp_seconds{instance="node-a",item="x",job="muster"}`: "100000"}),
+		"an item has expired":      edit("MusterItemExpired", lapsed("expired")),
+		"an item was revoked":      edit("MusterItemRevoked", lapsed("revoked")),
 		"alerts are not evaluated": edit("MusterAlertsNotEvaluated", map[string]string{`muster_alerts_evaluated_timestamp_seconds{instance="alone",job="muster"}`: "-100000"}),
-		"an expired item is renewed": {rest.with(map[string]string{
-			`muster_item_expiry_timestamp_seconds{instance="node-a",item="x",job="muster"}`: "10",
-			`muster_item_end_timestamp_seconds{instance="node-a",item="x",job="muster"}`:    "100000",
-			`muster_item_renewed{instance="node-a",item="x",job="muster"}`:                  "1",
-		}), nil},
 		"the disk is slow": edit("MusterCommitSlow", map[string]string{
 			`muster_journal_commit_seconds_bucket{instance="slow",job="muster",le="0.25"}`: "0+10x59", `muster_journal_commit_seconds_bucket{instance="slow",job="muster",le="0.5"}`: "0+100x59", `muster_journal_commit_seconds_bucket{instance="slow",job="muster",le="+Inf"}`: "0+100x59",
 		}),
@@ -283,7 +288,7 @@ func TestRules(t *testing.T) {
 		}
 		return tested
 	})
-	refused := rest.with(map[string]string{decisions: "40"}) // long ago
+	refused := rest.with(refusals("120", "40")) // long ago
 	promtool(t, tool, "15s", failedScrapeTest(refused, "node-"+bench.NodeName(leader))+failedScrapeTest(refused, "node-a"))
 }
 

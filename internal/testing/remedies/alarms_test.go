@@ -26,6 +26,12 @@ var alarmRows = []row{{
 	name: "item in its grace", alarm: "MusterItemExpired", terms: "Expiry=DAY+1", given: wait(3 * day),
 	manual: remedies{"import a renewal": all(wait(30*day), shows("status", "refuses all"), revise("Expiry=DAY+365"))},
 }, {
+	name: "ended item", alarm: "MusterItemExpired", terms: "Expiry=DAY+1", given: wait(30 * day),
+	manual: remedies{"import a renewal": revise("Expiry=DAY+365")},
+}, {
+	name: "revoked item", alarm: "MusterItemRevoked", given: revise("Revoked=true"),
+	manual: remedies{"ask the vendor for a new revision": revise("Revoked=false")},
+}, {
 	name: "undelivered alerts", alarm: "MusterAlertsUndelivered", given: all(reboot, alertsFail),
 	manual: remedies{"muster alerts log": all(webhook(http.StatusOK), wait(time.Hour))},
 }}
@@ -69,6 +75,7 @@ const (
 // alarmsWithoutRow says why. TestRules in internal/testing/e2e sees each of them begin and end.
 var alarmsWithoutRow = map[string]string{
 	"MusterQuotaExhausted":     "its remedies are those of error 120, in quotaRows",
+	"MusterDevicesRefused":     "its remedies are those of the devices' errors",
 	"MusterRestarts":           "its remedies are those of startRows",
 	"MusterClusterServesApart": "its remedy is that of MusterClusterOver",
 	"MusterBusy":               needsLoad,
