@@ -108,10 +108,18 @@ func overrides(t *testing.T, p *dashboard.Panel) (list []schema) {
 	return list
 }
 
+// unit is any text.
+type unit string
+
+func (u *unit) UnmarshalJSONStrict(data []byte) error { return json.Unmarshal(data, (*string)(u)) }
+func (*unit) Validate() error                         { return nil }
+
 func schemaOf(t *testing.T, property string) schema {
 	switch property {
 	case "color":
 		return &dashboard.FieldColor{}
+	case "unit":
+		return new(unit)
 	case "thresholds":
 		return &dashboard.ThresholdsConfig{}
 	case "custom.cellOptions":
