@@ -18,21 +18,25 @@ func (b *bed) lapse() string { return lapsedSample.FindStringSubmatch(b.metrics(
 // Item a expires in 10 days, and has a grace of 7 days. Item b lasts longer. [OBS-1]
 func TestLapsedItems(t *testing.T) {
 	const day, expired, revoked = calendar.DaySeconds, "expired", "revoked"
+	lasting := []string{"", expired, expired, expired}
 	for name, c := range map[string]struct {
 		edit func(a, b *license.Item)
 		want []string // now, and in 12, 20 and 40 days
 	}{
-		"alone":               {func(_, b *license.Item) { b.Product = "Other" }, []string{"", expired, expired, expired}},
-		"no grace":            {func(a, b *license.Item) { a.Grace, b.Product = 0, "Other" }, []string{"", expired, expired, expired}},
-		"renewed":             {func(a, b *license.Item) { b.Start = a.Expiry }, []string{"", "", "", ""}},
-		"smaller renewal":     {func(a, b *license.Item) { b.Start, b.Quota = a.Expiry, 1 }, []string{"", expired, "", ""}},
-		"renewal after a gap": {func(a, b *license.Item) { b.Start = a.Expiry + 20*day }, []string{"", expired, expired, ""}},
-		"another charge way":  {func(_, b *license.Item) { b.ChargeWay = license.DeviceDaily }, []string{"", expired, "", ""}},
+		"alone":            {func(_, b *license.Item) { b.Product = "Other" }, lasting},
+		"no grace":         {func(a, b *license.Item) { a.Grace, b.Product = 0, "Other" }, lasting},
+		"renewed":          {func(a, b *license.Item) { b.Start = a.Expiry }, []string{"", "", "", ""}},
+		"smaller renewal":  {func(a, b *license.Item) { b.Start, b.Quota = a.Expiry, 1 }, []string{"", expired, "", ""}},
+		"late renewal":     {func(a, b *license.Item) { b.Start = a.Expiry + 20*day }, []string{"", expired, expired, ""}},
+		"other charge way": {func(_, b *license.Item) { b.ChargeWay = license.DeviceDaily }, []string{"", expired, "", ""}},
 		"add-on without renewal": {
 			func(a, b *license.Item) { a.Modules, b.Modules = []string{"FEA"}, []string{"Base"} },
-			[]string{"", expired, expired, expired},
+			lasting,
 		},
-		"revoked":              {func(a, b *license.Item) { a.Revoked, b.Product = true, "Other" }, []string{revoked, revoked, revoked, revoked}},
+		"revoked": {
+			func(a, b *license.Item) { a.Revoked, b.Product = true, "Other" },
+			[]string{revoked, revoked, revoked, revoked},
+		},
 		"revoked and replaced": {func(a, _ *license.Item) { a.Revoked = true }, []string{"", "", "", ""}},
 	} {
 		b := newBed(t)

@@ -11,8 +11,8 @@ import (
 )
 
 // newSeries shows a new series of decisions as 0 once to each scraper, because increase() and rate() ignore the first
-// value of a series [OBS-1]. Exporting all codes from the start would cost 30 series per project, and Prometheus ignores
-// created timestamps by default.
+// value of a series [OBS-1]. Exporting all codes from the start would cost 30 series per project, and Prometheus
+// ignores created timestamps by default.
 //
 // A scraper is identified by its connection, which Prometheus keeps. One that reconnects for each scrape gets 0 until
 // the series is no longer new.

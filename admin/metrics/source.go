@@ -221,8 +221,8 @@ func collectItem(i *catalog.Item, ch chan<- prometheus.Metric) {
 	gauge := func(d *prometheus.Desc, v float64) {
 		ch <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, v, i.Name())
 	}
-	title := itemwords.Title(i.Description, i.Product, i.Name())
-	ch <- prometheus.MustNewConstMetric(descItem, prometheus.GaugeValue, 1, i.Name(), title, i.Product, i.ChargeWay.String())
+	title, way := itemwords.Title(i.Description, i.Product, i.Name()), i.ChargeWay.String()
+	ch <- prometheus.MustNewConstMetric(descItem, prometheus.GaugeValue, 1, i.Name(), title, i.Product, way)
 	gauge(descUses, float64(i.Usage.Uses.Load()))
 	gauge(descQuota, float64(i.Quota))
 	gauge(descLimit, float64(i.Limit()))

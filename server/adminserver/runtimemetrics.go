@@ -30,7 +30,8 @@ func (a *Server) limits() ([]engine.Limit, engine.History, int64) {
 }
 
 var requestKinds = [...]string{
-	session.CheckIns: "check-in", session.Reports: "report", session.OtherRequests: "other", session.Handshakes: "handshake",
+	session.CheckIns: "check-in", session.Reports: "report", session.OtherRequests: "other",
+	session.Handshakes: "handshake",
 }
 
 func answerHistograms(s *session.Stats) (list []metrics.RuntimeHistogram) {

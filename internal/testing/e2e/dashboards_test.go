@@ -62,7 +62,7 @@ func ofItem(query, id string) string {
 func TestDashboards(t *testing.T) {
 	proof.Long(t)
 	prometheusPath(t)
-	s, demo := newShowcase(t), startDemo(t, "--devices", "20")
+	s, demo := newShowcase(t), startForecastDemo(t)
 	mustMuster(t, "backup", filepath.Join(t.TempDir(), "backup.tar.zst"), "--data", demo.facts["data"])
 	s.project("Packs", s.licenseFile("100099", "200001", 1,
 		terms("first-pack", "Packs", "scan", "100", 10), terms("second-pack", "Packs", "scan", "100", 400)))

@@ -104,7 +104,7 @@ func TestMetricsAreDocumented(t *testing.T) {
 	}
 	named := regexp.MustCompile(`muster_[a-z_]+`).FindAllString(readFile(t, "../../../docs/operate/monitoring.md"), -1)
 	for _, name := range named {
-		if helps[name] == "" {
+		if helps[strings.TrimSuffix(name, "_bucket")] == "" {
 			t.Errorf("%s is documented, and is no metric", name)
 		}
 	}
@@ -139,6 +139,7 @@ func TestSeriesAreDocumented(t *testing.T) {
 		fmt.Sprintf("| item with a `Credit` | %d |", count(`muster_item_.*/credit"`)),
 		fmt.Sprintf("| item that counts by slot | %d |", count(`muster_item_.*/slots"`)),
 		fmt.Sprintf("| other item | %d |", count(`muster_item_.*/seats"`)),
+		fmt.Sprintf("| project | %d |", count(`muster_(project_info|decisions_total)`)),
 		fmt.Sprintf("| item in a project | %d |", count(`muster_project_item_.*/seats"`)),
 		fmt.Sprintf("| server | about %d,", (ofServer+5)/10*10),
 	} {

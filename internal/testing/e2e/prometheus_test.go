@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"context"
+	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -60,7 +61,7 @@ func startPrometheus(t *testing.T, servers []string, more ...string) *prometheus
 	text += "scrape_configs:\n"
 	for i, data := range servers { // each has its own token, and so its own job
 		name := fmt.Sprint("muster-", i)
-		token := mustMuster(t, "token", "create", "--name", "prometheus", "--scope", "metrics", "--data", data)
+		token := mustMuster(t, "token", "create", "--name", "prometheus-"+rand.Text(), "--scope", "metrics", "--data", data)
 		must(t, os.WriteFile(filepath.Join(dir, name+".token"), []byte(token), 0o600))
 		target := strings.TrimPrefix(strings.TrimSpace(readFile(t, filepath.Join(data, admin.URLFile))), "http://")
 		text += strings.NewReplacer("job_name: muster", "job_name: "+name, "muster.token", name+".token",

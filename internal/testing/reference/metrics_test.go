@@ -15,7 +15,7 @@ import (
 )
 
 func metricsPage(t *testing.T, s *servers) *page {
-	p := newPage("All metrics", "[Metrics](../operate/monitoring.md) explains how to collect them, and which ones to watch. "+
+	p := newPage("All metrics", "[Metrics](../operate/monitoring.md) explains how to collect and query them. "+
 		"The usual `go_` and `process_` metrics are left out here.")
 	p.block("## Metrics of the license server")
 	all := declaredMetrics(t, s.license.Plane.API.Metrics)
