@@ -92,7 +92,7 @@ func source() Source {
 		Tallies: func(visit func(uint32, engine.Code, uint64)) {
 			visit(1, 0, 5)
 			visit(0, 101, 1)
-			visit(2, 106, 4) // a deleted project
+			visit(2, 106, 4)  // a deleted project
 			visit(77, 101, 2) // a project that the catalog does not have
 		},
 		RunsOut: func(*catalog.Item, catalog.Cover, int64) int64 { return 0 },
