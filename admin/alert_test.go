@@ -152,6 +152,23 @@ func TestArchivedLicense(t *testing.T) {
 	}
 }
 
+func TestExpiryWithoutGraceAlerts(t *testing.T) { // [ALRT-5]
+	b := newBed(t)
+	b.hooked(newHook(t))
+	var expiry int64
+	file := b.licenseText("1001", "2001", func(f *license.File) {
+		f.Items = f.Items[:1]
+		f.Items[0].Grace, expiry = 0, f.Items[0].Expiry
+	})
+	b.call(localToken, "POST", files, text(file), created, nil)
+	b.Time = time.Unix(expiry-60, 0)
+	b.check()
+	b.Time = time.Unix(expiry+60, 0)
+	if c := b.check(); len(c.Alerts) != 1 || c.Alerts[0].Threshold != 0 || !strings.HasPrefix(c.Alerts[0].Now, "ended on") {
+		t.Errorf("at the expiry: %+v", c.Alerts)
+	}
+}
+
 // Without a channel, no alert counts as sent.
 func TestAlertsWithoutChannel(t *testing.T) {
 	b, h := newBed(t), newHook(t)

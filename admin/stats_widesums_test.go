@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"muster/engine"
+	"muster/protocol"
 )
 
 // The engine reads a wide scope in another way than a narrow one. The sums are the same.
@@ -17,14 +18,14 @@ func TestSumsOfManyProjects(t *testing.T) {
 	for range rounds {
 		_ = b.Do(t.Context(), func(c *engine.Core) error {
 			for p := range uint32(projects) {
-				c.Deny(p, engine.NoRoom, netip.Addr{}, [16]byte{})
+				c.Deny(p, protocol.LimitExceeded, netip.Addr{}, [16]byte{})
 			}
 			return nil
 		})
 		b.Time = b.Time.Add(4 * time.Hour)
 	}
 	got := b.Core.Series(engine.Scope{}, engine.Denials, engine.Hour, first, first+6)
-	want := []engine.Series{{Code: engine.NoRoom, Values: []uint64{0, 0, 0, projects, 0, 0, 0}}}
+	want := []engine.Series{{Code: protocol.LimitExceeded, Values: []uint64{0, 0, 0, projects, 0, 0, 0}}}
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}

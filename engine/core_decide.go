@@ -244,6 +244,3 @@ type Code = protocol.Code
 
 // Cause tells the reasons behind one code apart.
 type Cause = protocol.Cause
-
-// NoRoom is the code that a device gets when an item's quota is used up.
-const NoRoom = protocol.LimitExceeded

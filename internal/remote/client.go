@@ -231,9 +231,6 @@ func (c *Client) refused(answer *http.Response) error {
 	if json.Unmarshal(c.Raw, &p) != nil || !strings.HasPrefix(p.Type, web.ProblemPrefix) {
 		return fmt.Errorf("%s answered %s, and not as a muster does; check --url", c.where(), answer.Status)
 	}
-	if p.Kind() == web.KindBusy { // a plain error: commands go on after a refused preview, without their question
-		return errors.New(p.Detail)
-	}
 	switch p.Status {
 	case http.StatusUnauthorized:
 		return fmt.Errorf("token refused by %s: %w", c.Base, &p)

@@ -114,8 +114,8 @@ func leave(shares []*share) {
 	}
 }
 
-// KindBusy is the kind of a [Budget]'s refusals.
-const KindBusy = "busy"
+// kindBusy is the kind of a [Budget]'s refusals.
+const kindBusy = "busy"
 
 // busy refuses a request before it has changed anything, see [RetryBusy].
 func busy(what string, own bool) error {
@@ -123,7 +123,7 @@ func busy(what string, own bool) error {
 	if own {
 		whose = "yours"
 	}
-	return RefuseFor(2, http.StatusServiceUnavailable, KindBusy,
+	return RefuseFor(2, http.StatusServiceUnavailable, kindBusy,
 		"the server is busy with %s of %s; try again in a few seconds", what, whose)
 }
 

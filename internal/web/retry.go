@@ -63,7 +63,7 @@ func readBusy(answer *http.Response) (reason string) {
 	answer.Body.Close()
 	answer.Body = io.NopCloser(bytes.NewReader(body))
 	var p Problem
-	if json.Unmarshal(body, &p) != nil || p.Type != ProblemPrefix+KindBusy {
+	if json.Unmarshal(body, &p) != nil || p.Type != ProblemPrefix+kindBusy {
 		return ""
 	}
 	reason, _, _ = strings.Cut(p.Detail, ";")

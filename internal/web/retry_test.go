@@ -100,7 +100,7 @@ func TestOtherFailuresAreNotRepeated(t *testing.T) {
 		io.ErrUnexpectedEOF,
 		Refuse(http.StatusServiceUnavailable, "canceled", "look whether it took effect"),
 		Refuse(http.StatusServiceUnavailable, "no-leader", "the connection to the leader broke"),
-		RefuseFor(1<<40, http.StatusServiceUnavailable, KindBusy, "come back in many years"),
+		RefuseFor(1<<40, http.StatusServiceUnavailable, kindBusy, "come back in many years"),
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			b := &retryBed{refuse: func(int) error { return failure }}
