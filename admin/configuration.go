@@ -128,7 +128,9 @@ func (x *applyRequest) run(ctx context.Context) error {
 	if err := x.settings.Edit(ctx, x.finish); err != nil {
 		return err
 	}
-	x.wake()
+	if !x.preview {
+		x.wake()
+	}
 	x.addWarnings(ctx)
 	return nil
 }
@@ -149,9 +151,9 @@ func (x *applyRequest) usedProjects(c *engine.Core) map[uint32]bool {
 }
 
 func (x *applyRequest) makePlan() error {
-	faulty, err := x.plan.make(x.in.Projects, x.prune)
+	faulty, err := x.plan.build(x.in.Projects, x.prune)
 	if faulty < 0 {
-		return inField("projects", err)
+		return err
 	}
 	return inField(fmt.Sprint("projects.", faulty), err)
 }
@@ -213,7 +215,7 @@ func (x *applyRequest) store(c *engine.Core, alerts *alertPlan) error {
 func resultOf(projects *projectPlan, alerts *alertPlan) ConfigurationResult {
 	result := ConfigurationResult{
 		Changes:  append(append([]ConfigurationChange{}, projects.changes...), alerts.changes...),
-		Warnings: slices.Concat(projects.warnings, alerts.warnings),
+		Warnings: projects.warnings,
 	}
 	for _, p := range projects.undeclared {
 		result.Undeclared = append(result.Undeclared, fmt.Sprintf("project %s (%s)", p.Name, p.ID))
@@ -237,7 +239,10 @@ func (x *applyRequest) addWarnings(ctx context.Context) {
 			continue
 		}
 		fields := x.plan.changes[i].After
-		given := editedParts{fields["validation"] != nil, fields["allow"] != nil, fields["shares"] != nil && !x.preview}
+		given := editedParts{
+			validation: fields["validation"] != nil, allow: fields["allow"] != nil,
+			password: !x.preview, shares: !x.preview && fields["shares"] != nil, // these warnings tell of the new state
+		}
 		for _, warning := range x.editWarnings(ctx, r.Before, r.After, given) {
 			projects[warning] = append(projects[warning], r.After.Name)
 		}

@@ -7,6 +7,7 @@ import (
 
 	"muster/admin/alerts"
 	"muster/internal/chain"
+	"muster/internal/web"
 )
 
 // AlertSpec declares the alert settings. A missing receiver stays unless it is pruned.
@@ -64,9 +65,9 @@ func (s *AlertSpec) checkTrust() error {
 
 // alertPlan holds the changes that give a server the declared alert settings.
 type alertPlan struct {
-	before, after        alertSettings
-	changes              []ConfigurationChange
-	undeclared, warnings []string
+	before, after alertSettings
+	changes       []ConfigurationChange
+	undeclared    []string
 }
 
 // alertStep changes one part of the settings.
@@ -83,9 +84,10 @@ func (l *alerting) planAlerts(before alertSettings, in *AlertSpec, prune bool, n
 	var steps []alertStep
 	for _, step := range removals(&before, &declared) {
 		if step.needed && !prune {
-			plan.undeclared, step.needed = append(plan.undeclared, step.field), false
+			plan.undeclared = append(plan.undeclared, step.field)
+		} else {
+			steps = append(steps, step)
 		}
-		steps = append(steps, step)
 	}
 	if in != nil || prune {
 		steps = slices.Concat(steps, l.settingSteps(before.spec(), &declared, now))
@@ -94,10 +96,6 @@ func (l *alerting) planAlerts(before alertSettings, in *AlertSpec, prune bool, n
 		if err := plan.take(step); err != nil {
 			return nil, inField(step.field, err)
 		}
-	}
-	if m := plan.after.Mail; declared.Mail != nil && m.User != "" && m.Password == "" {
-		plan.warnings = append(plan.warnings, "alerts.mail has a user and no password; a stored password is only for "+
-			"the server, port, certificate and user that it was given for, so add the field password")
 	}
 	return plan, nil
 }
@@ -116,7 +114,8 @@ func (l *alerting) settingSteps(was, in *AlertSpec, now int64) []alertStep {
 		{field: "alerts.thresholds", needed: true,
 			change: func(s *alertSettings) error { return s.setThresholds(in.Thresholds.withDefaults()) }},
 		{field: auditMailSet, needed: in.Mail != nil && !reflect.DeepEqual(in.Mail, was.Mail),
-			change: func(s *alertSettings) error { return s.setMail(in.Mail, now, l.AlertReach) }},
+			loss:   loginLoss(was.Mail, in.Mail),
+			change: func(s *alertSettings) error { return l.declareMail(s, in.Mail, now) }},
 		{field: auditWebhookSet, needed: in.Webhook != nil && !reflect.DeepEqual(in.Webhook, was.Webhook),
 			change: func(s *alertSettings) error { return s.setWebhook(in.Webhook, now, l.AlertReach) }},
 		{field: "alerts.portal", needed: in.Portal != was.Portal,
@@ -124,6 +123,25 @@ func (l *alerting) settingSteps(was, in *AlertSpec, now int64) []alertStep {
 		{field: "alerts.monthly", needed: in.Monthly != was.Monthly,
 			change: func(s *alertSettings) error { return s.setMonthly(in.Monthly) }},
 	}
+}
+
+func loginLoss(was, in *NewAlertMail) string {
+	if orZero(was).User != "" && orZero(in).User == "" {
+		return "The login at the mail server is removed, and the server forgets its password."
+	}
+	return ""
+}
+
+// declareMail refuses a login without a password. Otherwise, a change of the port would silently delete the password.
+func (l *alerting) declareMail(s *alertSettings, in *NewAlertMail, now int64) error {
+	if err := s.setMail(in, now, l.AlertReach); err != nil {
+		return err
+	}
+	if s.Mail.User != "" && s.Mail.Password == "" {
+		return web.Invalid("user", "the user %q needs the field password; a stored password is only for the server, "+
+			"port, certificate and user that it was given for", s.Mail.User)
+	}
+	return nil
 }
 
 func (p *alertPlan) take(step alertStep) (err error) {

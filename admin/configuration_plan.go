@@ -3,12 +3,10 @@ package admin
 import (
 	"cmp"
 	"fmt"
-	"net/http"
 	"reflect"
 	"slices"
 	"strings"
 
-	"muster/admin/audit"
 	"muster/engine"
 	"muster/engine/catalog"
 	"muster/internal/chain"
@@ -36,31 +34,31 @@ type planEntry struct {
 	before  *catalog.Project // nil for a new project
 	ordinal uint32
 	change  ProjectChange
-	// exported is true if the declaration equals the project's export. It is not checked then, since a stored project
-	// may break a rule: a revision can lower a quota below its reserves.
-	exported bool
+	edit    catalog.ProjectEdit // the change as the engine takes it
 }
 
 func (a *shared) newProjectPlan(c *engine.Core) *projectPlan {
 	return &projectPlan{base: c.Edit.Current(), draft: c.Edit.Draft(), now: c.Unix()}
 }
 
-// make plans the projects. With an error, it returns the index of the faulty one, or -1.
-func (pl *projectPlan) make(specs []ProjectSpec, prune bool) (faulty int, err error) {
+// build plans the projects. With an error, it returns the index of the faulty one, or -1.
+func (pl *projectPlan) build(specs []ProjectSpec, prune bool) (faulty int, err error) {
 	if faulty, err := pl.match(specs); err != nil {
 		return faulty, err
 	}
 	var removed []*catalog.Project
 	if prune {
-		removed, pl.undeclared = pl.undeclared, nil
+		removed = pl.undeclared
+		pl.undeclared = nil
 	}
 	for _, p := range removed {
-		if err := pl.release(p, !pl.used[p.Ordinal]); err != nil {
+		if err := pl.release(p, true, !pl.used[p.Ordinal]); err != nil {
 			return -1, err
 		}
 	}
 	// Each step ends for all projects before the next begins, so their order in the list does not matter.
-	for _, step := range []func(*planEntry) error{pl.releaseEntry, pl.create, pl.markDefault, pl.edit} {
+	steps := []func(*planEntry) error{pl.resolve, pl.releaseEntry, pl.createWithID, pl.create, pl.markDefault, pl.edit}
+	for _, step := range steps {
 		for i := range pl.entries {
 			if err := step(&pl.entries[i]); err != nil {
 				return i, err
@@ -80,15 +78,17 @@ func (pl *projectPlan) match(specs []ProjectSpec) (faulty int, err error) {
 	byName, declared, named := pl.byName(specs), map[string]bool{}, map[string]*ProjectSpec{}
 	for i := range specs {
 		s, name := &specs[i], nameKey(specs[i].name())
-		e, err := pl.entryOf(s, byName[name])
+		e, err := entryOf(pl.base, s, byName[name])
 		if err != nil {
 			return i, err
 		}
-		id := cmp.Or(s.ID, orZero(e.before).ID)
-		if id != "" && declared[id] || name != "" && named[name] != nil && (s.ID == "" || named[name].ID == "") {
+		id, namesake := cmp.Or(s.ID, orZero(e.before).ID), named[name]
+		sameName := name != "" && namesake != nil && (s.ID == "" || namesake.ID == "")
+		if sameName || id != "" && declared[id] {
 			return i, web.Invalid("name", "project %q is in the list twice; remove one, or rename it", cmp.Or(s.name(), id))
 		}
-		declared[id], named[name], pl.entries = true, s, append(pl.entries, e)
+		declared[id], named[name] = true, s
+		pl.entries = append(pl.entries, e)
 	}
 	for p := range catalog.All(pl.base.Projects) {
 		if !declared[p.ID] && !p.Archived {
@@ -114,11 +114,11 @@ func (pl *projectPlan) byName(specs []ProjectSpec) map[string][]*catalog.Project
 
 func nameKey(name string) string { return strings.ToLower(strings.TrimSpace(name)) }
 
-func (pl *projectPlan) entryOf(s *ProjectSpec, namesakes []*catalog.Project) (e planEntry, err error) {
+func entryOf(cat *catalog.Catalog, s *ProjectSpec, namesakes []*catalog.Project) (e planEntry, err error) {
 	e.spec = s
 	switch {
 	case s.ID != "":
-		e.before, _ = pl.base.Project(s.ID)
+		e.before, _ = cat.Project(s.ID)
 	case len(namesakes) > 1:
 		return e, web.Invalid("name", "several projects have the name %q, such as %s and %s; give the id",
 			s.name(), namesakes[0].ID, namesakes[1].ID)
@@ -128,29 +128,86 @@ func (pl *projectPlan) entryOf(s *ProjectSpec, namesakes []*catalog.Project) (e 
 	if e.before == nil {
 		return e, nil
 	}
-	e.ordinal, e.exported = e.before.Ordinal, !e.before.Archived && reflect.DeepEqual(specOf(e.before), *s)
+	e.ordinal = e.before.Ordinal
 	return e, s.checkIdentity(e.before)
 }
 
-// release frees a project's reserves, and optionally its name, for the other projects.
-func (pl *projectPlan) release(p *catalog.Project, name bool) error {
-	edit := catalog.ProjectEdit{Shares: []catalog.Share{}}
-	if name {
-		edit.Name = new("released by " + p.ID)
+// resolve turns a declaration into an edit. It leaves out the lists that stay the same, since a stored list may break a
+// rule: a revision can lower a quota below its reserves, and earlier releases accepted more entries.
+func (pl *projectPlan) resolve(e *planEntry) (err error) {
+	p := orZero(e.before)
+	if e.change, err = e.spec.change(p); err != nil {
+		return err
 	}
-	_, err := pl.draft.EditProject(p.ID, edit)
+	if slices.Equal(*e.change.Allow, p.Allow) {
+		e.change.Allow = nil
+	}
+	if reflect.DeepEqual(validationView(catalog.Validation(*e.change.Validation)), validationView(p.Validation)) {
+		e.change.Validation = nil
+	}
+	if e.edit, err = e.change.edit(pl.base); err != nil {
+		return err
+	}
+	if e.before == nil { // a grace would keep the project open
+		e.edit.Password, e.edit.PasswordGrace = cmp.Or(e.edit.Password, new(randomPassword())), 0
+		return nil
+	}
+	if p.DeclaredOpen() && e.edit.Password == nil {
+		pl.warn(`project %q has no password, so any license key opens it; give it a password, or "noPassword: true"`, p.Name)
+	}
+	pl.keepRenewals(p, &e.edit)
+	if keepsShares(p, &e.edit) {
+		e.edit.Shares = nil
+	}
+	return nil
+}
+
+func (pl *projectPlan) warn(format string, args ...any) {
+	pl.warnings = append(pl.warnings, fmt.Sprintf(format, args...))
+}
+
+// keepsShares reports whether an edit has the project's present shares, in any order, and their items.
+func keepsShares(p *catalog.Project, edit *catalog.ProjectEdit) bool {
+	lacks := func(s catalog.Share) bool {
+		isEqual := func(other catalog.Share) bool { return other.Item == s.Item && reflect.DeepEqual(other, s) }
+		return !slices.ContainsFunc(edit.Shares, isEqual) || !slices.Contains(edit.Items, s.Item)
+	}
+	return len(edit.Shares) == len(p.Shares) && !slices.ContainsFunc(p.Shares, lacks)
+}
+
+// release frees a project's reserves and its name for the other projects. A later step sets both again, or removes the
+// project.
+func (pl *projectPlan) release(p *catalog.Project, shares, name bool) (err error) {
+	var edit catalog.ProjectEdit
+	if shares {
+		edit.Shares = []catalog.Share{}
+	}
+	if name {
+		edit.Name = new("temporary name of " + p.ID)
+	}
+	if shares || name {
+		_, err = pl.draft.EditProject(p.ID, edit)
+	}
 	return err
 }
 
 func (pl *projectPlan) releaseEntry(e *planEntry) error {
-	if e.before == nil || e.exported {
+	if e.before == nil {
 		return nil
 	}
-	return pl.release(e.before, e.spec.Name != nil && *e.spec.Name != e.before.Name)
+	return pl.release(e.before, e.edit.Shares != nil, e.edit.Name != nil && *e.edit.Name != e.before.Name)
+}
+
+// createWithID creates a project whose id is given, before another one gets that number.
+func (pl *projectPlan) createWithID(e *planEntry) error {
+	if e.spec.ID == "" && e.spec.Suffix == "" {
+		return nil
+	}
+	return pl.create(e)
 }
 
 func (pl *projectPlan) create(e *planEntry) error {
-	if e.before != nil {
+	if e.ordinal != 0 {
 		return nil
 	}
 	organization, suffix, err := e.spec.identity(pl.base)
@@ -179,27 +236,12 @@ func (pl *projectPlan) markDefault(e *planEntry) error {
 	return err
 }
 
-func (pl *projectPlan) edit(e *planEntry) (err error) {
+func (pl *projectPlan) edit(e *planEntry) error {
 	p := pl.drafted(e.ordinal)
 	if e.spec.isDefault() && !p.Default {
 		return web.Invalid("default", "organization %s has two default projects; keep one of them", p.Organization)
 	}
-	if e.exported {
-		return nil
-	}
-	if e.change, err = e.spec.change(p); err != nil {
-		return err
-	}
-	edit, err := e.change.edit(pl.base)
-	if err != nil {
-		return err
-	}
-	if e.before == nil { // a grace would keep the project open
-		edit.Password, edit.PasswordGrace = cmp.Or(edit.Password, new(randomPassword())), 0
-	} else {
-		pl.keepRenewals(e.before, &edit)
-	}
-	_, err = pl.draft.EditProject(p.ID, edit)
+	_, err := pl.draft.EditProject(p.ID, e.edit)
 	return err
 }
 
@@ -212,8 +254,8 @@ func (pl *projectPlan) keepRenewals(p *catalog.Project, edit *catalog.ProjectEdi
 		if i := slices.IndexFunc(p.Shares, isOwn); i >= 0 && !slices.ContainsFunc(edit.Shares, isOwn) {
 			edit.Shares = append(edit.Shares, p.Shares[i])
 		}
-		pl.warnings = append(pl.warnings, fmt.Sprintf(`item %s stays in project %q, since it renews one of the listed `+
-			`items; add it to the list, or take it out with "muster project edit"`, item.Name(), p.Name))
+		pl.warn(`item %s stays in project %q, since it renews one of the listed items; add it to the list, `+
+			`or take it out with "muster project edit"`, item.Name(), p.Name)
 	}
 }
 
@@ -221,8 +263,8 @@ func (pl *projectPlan) keepRenewals(p *catalog.Project, edit *catalog.ProjectEdi
 func (pl *projectPlan) remove(p *catalog.Project) (err error) {
 	switch {
 	case pl.drafted(p.Ordinal).Default:
-		return web.Conflict(`project %q (%s) can't be removed, since it is the default of its organization; `+
-			`add it to the projects, or give another one "default: true"`, p.Name, p.ID)
+		return web.Conflict(`project %q (%s) can't be removed, since an organization keeps its default project; `+
+			`list it, perhaps with "disabled: true", or give another one "default: true"`, p.Name, p.ID)
 	case pl.used[p.Ordinal]:
 		_, err = pl.draft.EditProject(p.ID, catalog.ProjectEdit{Archived: new(true)})
 		return err
@@ -246,7 +288,8 @@ func (pl *projectPlan) compare() error {
 			return err
 		}
 		if !change.isEmpty() {
-			pl.revisions, pl.changes = append(pl.revisions, r), append(pl.changes, change)
+			pl.revisions = append(pl.revisions, r)
+			pl.changes = append(pl.changes, change)
 		}
 	}
 	return nil
@@ -261,51 +304,8 @@ func (pl *projectPlan) describe(r catalog.Revision, losses []string) (change Con
 	case r.After == nil:
 		change.What, change.Losses = "project.delete", []string{"The project is deleted."}
 	case r.After.Archived && !r.Before.Archived:
-		change.Losses = append(losses, "The project is archived, so its devices are refused. Its statistics stay.")
+		change.Losses = append(losses, "The project is archived. Its devices are refused, and its reserves and caps end.")
 	}
 	change.Before, change.After, err = chain.Changes(auditedProject(r.Before, pl.now), auditedProject(r.After, pl.now))
 	return change, err
-}
-
-// planBytesMax bounds the projects and audit entries that one edit stores. With the alert settings and the requests of
-// the same batch, they fit into one entry of the journal.
-const planBytesMax = 9 << 20
-
-// auditPlan prepares the audit entries of some changes. It refuses a plan that is too large for one edit.
-func (a *shared) auditPlan(
-	c *engine.Core, r *http.Request, pl *projectPlan, changes []ConfigurationChange,
-) (*audit.Batch, error) {
-	batch, err := a.audit.Begin(c)
-	if err != nil {
-		return nil, err
-	}
-	bytes := 0
-	for _, revision := range pl.revisions {
-		bytes += len(revision.Object.Data)
-	}
-	for i := range changes {
-		change := &changes[i]
-		entry := chain.Entry{Who: callerName(r), What: change.What, Target: change.Target}
-		if _, err := batch.Add(entry, change.Before, change.After); err != nil {
-			return nil, err
-		}
-		if bytes+batch.Bytes() > planBytesMax {
-			return nil, web.Refuse(http.StatusRequestEntityTooLarge, "too-large", "the changes take more than %d MiB, "+
-				"which is the limit of one edit; apply a part of the projects first", planBytesMax>>20)
-		}
-	}
-	return batch, nil
-}
-
-// storePlan stores the planned projects, and the audit entries of the changes, as part of an edit.
-func (a *shared) storePlan(c *engine.Core, r *http.Request, pl *projectPlan, changes []ConfigurationChange) error {
-	batch, err := a.auditPlan(c, r, pl, changes)
-	if err != nil {
-		return err
-	}
-	for _, revision := range pl.revisions {
-		c.StoreProject(revision)
-	}
-	batch.Write()
-	return nil
 }

@@ -83,6 +83,8 @@ func TestPutProject(t *testing.T) { // [CFG-1]
 	if created.ID != "2001-qa" {
 		t.Errorf("the path gave the id %s", created.ID)
 	}
+	b.refused(localToken, "PUT", "/api/v1/projects/2001-unnamed", jsonBody(`{}`), http.StatusUnprocessableEntity, "invalid")
+	b.refused(localToken, "PUT", "/api/v1/projects/Gone", jsonBody(`{"name": "Other"}`), http.StatusNotFound, "not-found")
 	stale := request(localToken, "PUT", lab, jsonBody(`{}`))
 	stale.Header.Set("If-Match", `"1"`)
 	if p := b.problem(stale); p.Status != http.StatusPreconditionFailed {
@@ -232,11 +234,62 @@ func TestOlderFileKeepsARenewal(t *testing.T) { // [IMP-2]
 // A stored project can break a rule that an edit checks.
 func TestExportOfOverbookedReserves(t *testing.T) { // [CFG-1]
 	b := newBed(t)
-	b.applied("", `{"projects": [{"id": %q, "items": ["1001/scan"], "shares": [{"item": "1001/scan", "reserve": 90}]}]}`,
+	file := fmt.Sprintf(`{"projects": [{"id": %q, "items": ["1001/scan"], "shares": [{"item": "1001/scan", "reserve": 90}]}]}`,
 		b.imported())
+	b.applied("", "%s", file)
 	smaller := b.licenseText("1001", "2001", func(f *license.File) { f.Revision, f.Items[0].Quota = 2, 50 })
 	b.call(localToken, "POST", files, text(smaller), http.StatusOK, nil)
 	b.reapplyExport()
+	if result := b.applied("", "%s", file); len(result.Changes) > 0 {
+		t.Errorf("the unchanged file: %s", mustJSON(t, result))
+	}
+}
+
+func TestGivenIDsComeFirst(t *testing.T) {
+	b := newBed(t)
+	b.imported()
+	b.applied("", `{"projects": [{"name": "New"}, {"name": "Lab", "id": "2001-100002"}]}`)
+	if id := b.projectCalled("Lab").ID; id != "2001-100002" {
+		t.Errorf("Lab has the id %s", id)
+	}
+}
+
+func TestOpenProjectIsClosedOnRequest(t *testing.T) { // [PRJ-8]
+	b := newBed(t)
+	b.imported()
+	for i, step := range []struct {
+		field             string
+		changes, warnings int
+		open              bool
+	}{{`, "noPassword": true`, 1, 0, true}, {"", 0, 1, true}, {`, "noPassword": false`, 1, 1, false}, {`, "noPassword": false`, 0, 0, false}} {
+		result := b.applied("", `{"projects": [{"name": "Lab"%s}]}`, step.field)
+		open := b.projectCalled("Lab").OpenToOthers
+		if len(result.Changes) != step.changes || len(result.Warnings) != step.warnings || open != step.open {
+			t.Errorf("step %d: %s, and open is %v", i, mustJSON(t, result), open)
+		}
+	}
+}
+
+func TestMailPasswordIsNotLostSilently(t *testing.T) {
+	b := newBed(t)
+	const file = `{"alerts": {"mail": {"host": "example.com", "from": "a@example.com", "to": "b@example.com"%s}}}`
+	b.applied("", file, `, "user": "a", "password": "hush"`)
+	b.refused(localToken, "PUT", configuration, jsonBody(file, `, "user": "a", "port": 2525`), http.StatusUnprocessableEntity, "invalid")
+	if result := b.applied("", file, ""); len(result.Changes[0].Losses) != 1 {
+		t.Errorf("without the login: %s", mustJSON(t, result))
+	}
+}
+
+// After a return to an earlier password, one entry of the list stands for it.
+func TestOldPasswordIsListedOnce(t *testing.T) { // [PRJ-3]
+	b := newBed(t)
+	b.imported()
+	for _, password := range []string{"a", "b", "a", "c"} {
+		b.applied("", `{"projects": [{"name": "Lab", "password": %q, "passwordGraceSeconds": 3600}]}`, password)
+	}
+	if old := b.projectCalled("Lab").OldPasswords; len(old) != 2 {
+		t.Errorf("old passwords: %+v, want those for a and b", old)
+	}
 }
 
 func TestSecretsOfAlertsChangeOnce(t *testing.T) { // [CFG-1]

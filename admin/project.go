@@ -325,7 +325,8 @@ func organizationFor(cat *catalog.Catalog, given string) (string, error) {
 	case given == "" && len(here) == 1:
 		return here[0], nil
 	case given == "":
-		return invalid("there are licenses of the organizations %s; say which one the project is for", words.Joined(here, "and"))
+		return invalid("there are licenses of the organizations %s; say which one the project is for "+
+			"(--organization, or the field organizationId)", words.Joined(here, "and"))
 	}
 	return invalid("no license of organization %q is here, only of %s", given, words.Joined(here, "and"))
 }
@@ -368,7 +369,7 @@ func (a *projectAPI) answerChange(
 ) (Project, error) {
 	rest.Header(r).Set("ETag", projectTag(after))
 	views, err := a.shown(r, cat, after)
-	given := editedParts{in.Validation != nil, in.Allow != nil, in.Shares != nil}
+	given := editedParts{in.Password != nil, in.Validation != nil, in.Allow != nil, in.Shares != nil}
 	views[0].Warnings = a.editWarnings(r.Context(), before, after, given)
 	if in.Password == nil { // else the caller knows it
 		a.secrets.addPasswords(r, views, []*catalog.Project{after})

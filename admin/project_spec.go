@@ -21,15 +21,15 @@ type ProjectSpec struct {
 	// The second part of a new project's id; default: the next free number.
 	Suffix string `json:"suffix,omitempty"`
 	ProjectChange
-	// Give it no session password, so that any license key of this server opens it. By default, a new project gets a
-	// random password.
-	NoPassword bool `json:"noPassword,omitempty"`
+	// True gives it no session password, so that any license key of this server opens it. False gives it a random
+	// password if it has none, as a new project gets by default.
+	NoPassword *bool `json:"noPassword,omitempty"`
 }
 
 // specOf declares a project as it is, without its password and the settings that have their defaults.
 func specOf(p *catalog.Project) ProjectSpec {
 	v := projectView(p, 0)
-	s := ProjectSpec{ID: v.ID, NoPassword: p.DeclaredOpen(), ProjectChange: ProjectChange{
+	s := ProjectSpec{ID: v.ID, NoPassword: unlessZero(p.DeclaredOpen()), ProjectChange: ProjectChange{
 		Name: &v.Name, Default: unlessZero(v.Default), Disabled: unlessZero(v.Disabled),
 		Items: unlessEmpty(v.Items), DefaultOrder: unlessZero(v.DefaultOrder && len(v.Items) > 0),
 		Shares: unlessEmpty(withoutUse(v.Shares)), Allow: unlessEmpty(v.Allow),
@@ -76,10 +76,15 @@ func (s *ProjectSpec) change(p *catalog.Project) (ProjectChange, error) {
 		return in, web.Invalid("allowDevice", "allowDevice is for a single change; add the device to allow instead")
 	case in.EndOldPassword != nil:
 		return in, web.Invalid("endOldPassword", `endOldPassword is for a single change; use "muster project edit"`)
-	case s.NoPassword && in.Password != nil:
+	case in.Receipt != nil:
+		return in, web.Invalid("receipt", "the activation server sets the receipt; leave it out")
+	case s.NoPassword == nil:
+	case *s.NoPassword && in.Password != nil:
 		return in, web.Invalid("noPassword", "the project has both password and noPassword; keep one of them")
-	case s.NoPassword:
+	case *s.NoPassword:
 		in.Password = new("")
+	case p.Password == "":
+		in.Password = cmp.Or(in.Password, new(randomPassword()))
 	}
 	return in, in.check()
 }
@@ -114,18 +119,22 @@ func (s *ProjectSpec) checkIdentity(p *catalog.Project) error {
 		"or choose another name", p.Name, p.ID)
 }
 
-// identify takes the project's id or name from a path. With onlyNew, an existing project is an error.
-func (s *ProjectSpec) identify(cat *catalog.Catalog, path string, onlyNew bool) error {
-	p, err := cat.FindProject(path)
+// identify takes the project's id or name from a path. The path is an id if it begins with an organization, unless the
+// body has it as the name.
+func (s *ProjectSpec) identify(cat *catalog.Catalog, path string) error {
+	p, unknown := cat.FindProject(path)
+	_, _, noID := (&ProjectSpec{ID: path}).identity(cat)
 	id := path
 	switch {
-	case err == nil && onlyNew:
-		return catalog.NameTaken(p)
-	case err == nil:
-		id = p.ID
-	case s.Name == nil || strings.EqualFold(*s.Name, path):
-		s.Name = cmp.Or(s.Name, &path)
+	case s.name() == path:
 		return nil
+	case p != nil:
+		id = p.ID
+	case noID != nil && s.Name == nil:
+		s.Name = &path
+		return nil
+	case noID != nil:
+		return unknown
 	}
 	if cmp.Or(s.ID, id) != id {
 		return web.Invalid("id", "the path names project %s, and the body %s; leave out the field id", id, s.ID)
@@ -165,14 +174,15 @@ func (a *projectAPI) putProject(r *http.Request, in ProjectSpec) (Project, error
 }
 
 func (pl *projectPlan) putOne(r *http.Request, in ProjectSpec, onlyNew bool) error {
-	if err := in.identify(pl.base, r.PathValue("id"), onlyNew); err != nil {
+	if err := in.identify(pl.base, r.PathValue("id")); err != nil {
 		return err
 	}
-	if p, exists := pl.base.Project(in.ID); exists {
-		if err := unmodified(r, p); err != nil {
-			return err
-		}
+	_, err := pl.build([]ProjectSpec{in}, false)
+	if len(pl.entries) == 0 || pl.entries[0].before == nil {
+		return err
 	}
-	_, err := pl.make([]ProjectSpec{in}, false)
-	return err
+	if onlyNew {
+		return catalog.NameTaken(pl.entries[0].before)
+	}
+	return cmp.Or(unmodified(r, pl.entries[0].before), err)
 }

@@ -24,8 +24,9 @@ func (in *ProjectChange) Losses(p *Project) (effects []string) {
 			keys = "Applications need the new key within " + words.Length(*grace) + "."
 		}
 		effects = append(effects, "The license key changes. "+keys)
-	case grace != nil && *grace == 0 && len(p.OldPasswords) > 0, in.EndOldPassword != nil:
-		effects = append(effects, "Applications with an earlier license key are refused from now on."+lastUse(p, in))
+	}
+	if ended := in.endedPasswords(p); len(ended) > 0 {
+		effects = append(effects, "Applications with an earlier license key are refused from now on."+lastUse(ended))
 	}
 	if in.DeviceLabels != nil && !*in.DeviceLabels && p.DeviceLabels {
 		effects = append(effects, "The labels that its applications sent are deleted.")
@@ -33,26 +34,31 @@ func (in *ProjectChange) Losses(p *Project) (effects []string) {
 	return effects
 }
 
-// lastUse says in a sentence when the old passwords that a change ends were last used, or is "" if they were not.
-func lastUse(p *Project, in *ProjectChange) string {
-	var last OldPassword
-	for _, old := range p.OldPasswords {
-		if old.LastUsed.After(last.LastUsed) && (in.EndOldPassword == nil || *in.EndOldPassword == old.Number) {
-			last = old
-		}
+// endedPasswords returns the old passwords whose grace a change ends.
+func (in *ProjectChange) endedPasswords(p *Project) []OldPassword {
+	replaces := in.Password != nil && *in.Password != p.Password
+	if *orZero(in.PasswordGraceSeconds) == 0 && (replaces || in.PasswordGraceSeconds != nil) {
+		return p.OldPasswords
 	}
+	stays := func(old OldPassword) bool { return old.Number != *orZero(in.EndOldPassword) }
+	return slices.DeleteFunc(slices.Clone(p.OldPasswords), stays)
+}
+
+// lastUse says in a sentence when one of some old passwords was last used, or is "" if none was.
+func lastUse(passwords []OldPassword) string {
+	last := slices.MaxFunc(passwords, func(a, b OldPassword) int { return a.LastUsed.Compare(b.LastUsed) })
 	if last.LastUsed.IsZero() {
 		return ""
 	}
 	return " Such a key was last used on " + words.Minute(last.LastUsed) + " UTC."
 }
 
-// editedParts says which lists of a project a change has set.
-type editedParts struct{ validation, allow, shares bool }
+// editedParts says which parts of a project a change has set.
+type editedParts struct{ password, validation, allow, shares bool }
 
 // editWarnings names the possible mistakes in a change. before is nil for a new project.
 func (a *shared) editWarnings(ctx context.Context, before, after *catalog.Project, given editedParts) (list []string) {
-	if before != nil && before.Password != after.Password {
+	if given.password && before != nil && before.Password != after.Password {
 		list = append(list, keysChanged("the license key of "+after.ID))
 	}
 	if names := after.Validation.Processes; len(names) > 0 && !slices.Equal(names, orZero(before).Validation.Processes) {

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"net/http"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -59,7 +60,7 @@ func (p Presets) Check() error {
 	var faults []error
 	note := func(source string, err error) {
 		if err != nil {
-			faults = append(faults, fmt.Errorf("%s: %w", source, err))
+			faults = append(faults, fmt.Errorf("%s: %s", source, strings.TrimPrefix(err.Error(), source+": ")))
 		}
 	}
 	_, err := checkedAddresses(p.Addresses, ":1") // any port will do

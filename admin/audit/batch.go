@@ -38,7 +38,8 @@ func (b *Batch) Add(e chain.Entry, before, after any) ([]byte, error) {
 	}
 	part := b.part(keyOf(next.Number))
 	part.Data = append(append(part.Data, line...), '\n')
-	b.head, b.bytes = next, b.bytes+len(line)+1
+	b.head = next
+	b.bytes += len(line) + 1
 	return line, nil
 }
 
@@ -46,7 +47,8 @@ func (b *Batch) Add(e chain.Entry, before, after any) ([]byte, error) {
 func (b *Batch) part(key catalog.ObjectKey) *catalog.Object {
 	if len(b.parts) == 0 || b.parts[len(b.parts)-1].Key != key {
 		stored := b.core.Object(key)
-		b.parts, b.bytes = append(b.parts, catalog.Object{Key: key, Data: bytes.Clone(stored)}), b.bytes+len(stored)
+		b.parts = append(b.parts, catalog.Object{Key: key, Data: bytes.Clone(stored)})
+		b.bytes += len(stored)
 	}
 	return &b.parts[len(b.parts)-1]
 }

@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"bytes"
 	"fmt"
 	"slices"
 )
@@ -40,7 +41,7 @@ type Revision struct {
 	Object        Object   // stores the change
 }
 
-// Revisions lists the projects that a draft has written since it was copied from base, by ordinal.
+// Revisions lists the projects that a draft has changed since it was copied from base, by ordinal.
 func (e *Edit) Revisions(base *Catalog) (list []Revision) {
 	for i, after := range e.next.Projects {
 		ordinal := uint32(i)
@@ -51,7 +52,9 @@ func (e *Edit) Revisions(base *Catalog) (list []Revision) {
 		if after != nil {
 			r.Object = encode(ObjectProject, ordinal, after.object())
 		}
-		list = append(list, r)
+		if r.Before == nil || !bytes.Equal(r.Object.Data, encode(ObjectProject, ordinal, r.Before.object()).Data) {
+			list = append(list, r)
+		}
 	}
 	return list
 }

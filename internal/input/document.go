@@ -84,15 +84,15 @@ func (d *Document) value(name string, n *yaml.Node, t reflect.Type) (any, error)
 	case n.Kind != yaml.ScalarNode:
 		return nil, faultAt(n, "%s takes a single value", name)
 	}
-	v, err := scalarOf(n, t.Kind())
+	v, err := scalarOf(n, t)
 	if err != nil {
 		return nil, faultAt(n, "%s: %w", name, err)
 	}
 	return v, nil
 }
 
-func scalarOf(n *yaml.Node, kind reflect.Kind) (any, error) {
-	switch kind {
+func scalarOf(n *yaml.Node, t reflect.Type) (any, error) {
+	switch t.Kind() {
 	case reflect.String:
 		return Scalar(n)
 	case reflect.Bool:
@@ -102,10 +102,10 @@ func scalarOf(n *yaml.Node, kind reflect.Kind) (any, error) {
 		}
 		return b, nil
 	}
-	if number, err := strconv.ParseUint(n.Value, 10, 64); err == nil { // the API takes 64 bits
+	if number, err := strconv.ParseUint(n.Value, 10, 64); err == nil && t.Kind() == reflect.Uint64 { // Whole has 63 bits
 		return number, nil
 	}
-	return Whole(n.Value)
+	return WholeUpTo(n.Value, 1<<t.Bits()-1)
 }
 
 func (d *Document) list(name string, n *yaml.Node, t reflect.Type) (any, error) {

@@ -94,7 +94,11 @@ func Local(program, base, tokenFile string) (*Client, error) {
 func Path(parts ...string) string {
 	path := "/api/v1"
 	for _, part := range parts {
-		path += "/" + url.PathEscape(part)
+		escaped := url.PathEscape(part)
+		if part == "." || part == ".." { // a name, which the server must not resolve
+			escaped = strings.Repeat("%2E", len(part))
+		}
+		path += "/" + escaped
 	}
 	return path
 }

@@ -136,7 +136,7 @@ func (f *configurationFile) dryRun() error {
 	if err != nil {
 		return err
 	}
-	if err := f.report(&result, "would be made"); err != nil || len(result.Changes) == 0 {
+	if err := f.report(&result, true); err != nil || len(result.Changes) == 0 {
 		return err
 	}
 	return ErrDiffers
@@ -150,7 +150,7 @@ func (f *configurationFile) apply() error {
 	if err != nil {
 		return err
 	}
-	return f.report(&result, "made")
+	return f.report(&result, false)
 }
 
 // question lists the losses, and binds the edit to them.
@@ -172,7 +172,7 @@ func (f *configurationFile) question() (string, error) {
 // undeclaredNamed is how many of the things that a file lacks are named.
 const undeclaredNamed = 10
 
-func (f *configurationFile) report(result *admin.ConfigurationResult, made string) error {
+func (f *configurationFile) report(result *admin.ConfigurationResult, dryRun bool) error {
 	f.notices(result.Warnings)
 	if lacking := result.Undeclared; len(lacking) > 0 {
 		if more := len(lacking) - undeclaredNamed; more > 1 {
@@ -181,13 +181,14 @@ func (f *configurationFile) report(result *admin.ConfigurationResult, made strin
 		f.lines([]string{"not in the file, and kept without --prune: " + words.Joined(lacking, "and")})
 	}
 	return f.show(func(t *table) {
-		for _, change := range result.Changes {
-			showChange(t, &change)
-		}
-		if len(result.Changes) == 0 {
+		showChanges(t, result.Changes, dryRun)
+		switch count := words.Plural(len(result.Changes), "change", "changes"); {
+		case len(result.Changes) == 0:
 			t.line("no changes")
-			return
+		case dryRun:
+			t.line("%s would be made", count)
+		default:
+			t.line("%s made", count)
 		}
-		t.line("%s %s", words.Plural(len(result.Changes), "change", "changes"), made)
 	})
 }

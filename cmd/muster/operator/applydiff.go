@@ -2,6 +2,7 @@ package operator
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -20,7 +21,7 @@ var derivedFields = []string{"id", "organizationId", "created", "oldPasswordUnti
 // secretFields are the fields by which a change of a secret shows.
 var secretFields = map[string]string{
 	"passwordGeneration": "password", "mail.passwordSet": "mail.password", "webhook.secretSet": "webhook.secret",
-	"webhook.urlSet": "webhook.url",
+	"webhook.urlSet": "webhook.url or its hidden path",
 }
 
 func subjectOf(change *admin.ConfigurationChange) string {
@@ -30,8 +31,25 @@ func subjectOf(change *admin.ConfigurationChange) string {
 	return fmt.Sprintf("project %s (%s)", change.Name, change.Target)
 }
 
-// showChange prints a change with + for a new thing, - for a removed one, and ~ for a changed one.
-func showChange(t *table, change *admin.ConfigurationChange) {
+// showChanges prints changes with + for a new thing, - for a removed one, and ~ for a changed one.
+func showChanges(t *table, changes []admin.ConfigurationChange, withLosses bool) {
+	for i := range changes {
+		change := &changes[i]
+		if i == 0 || changes[i-1].Target != change.Target {
+			t.line("%s %s", cmp.Or(marks[change.What], "~"), subjectOf(change))
+		}
+		for _, line := range changedFields(change) {
+			t.line("    %s", line)
+		}
+		if withLosses && len(change.Losses) > 0 {
+			t.line("    ! %s", strings.Join(change.Losses, " "))
+		}
+	}
+}
+
+var marks = map[string]string{"project.create": "+", "project.delete": "-"}
+
+func changedFields(change *admin.ConfigurationChange) []string {
 	before, after := maps.Clone(change.Before), maps.Clone(change.After)
 	for _, name := range derivedFields {
 		delete(before, name)
@@ -39,17 +57,11 @@ func showChange(t *table, change *admin.ConfigurationChange) {
 	}
 	switch change.What {
 	case "project.delete":
-		t.line("- %s", subjectOf(change))
-		return
-	case "project.create":
-		t.line("+ %s", subjectOf(change))
+		return nil
+	case "project.create": // the fields that differ from a new project's
 		before = fields{"name": after["name"], "passwordGeneration": after["passwordGeneration"], "borrowing": []byte("true")}
-	default:
-		t.line("~ %s", subjectOf(change))
 	}
-	for _, line := range differences("", before, after) {
-		t.line("    %s", line)
-	}
+	return differences("", before, after)
 }
 
 // differences returns a line for each field that differs, also of nested objects.

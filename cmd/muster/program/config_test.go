@@ -159,6 +159,8 @@ func TestServeCheck(t *testing.T) {
 		"check: true\n":                               `unknown setting "check"`,
 		"data:\n":                                     "line 1: data has no value",
 		"data: {a: b}\n":                              "line 1: data takes a value",
+		"data: muster.yaml\n":                         "this is a file",
+		"listen: :4808\nhttp: :4808\n":                ":4808 is given twice",
 		"loops: 0\n":                                  "--loops 0",
 		"admin-cert: a.pem\nadmin-key: b.pem\n":       "--admin-cert: a.pem: there is no such file",
 		"license-file: muster.yaml\n":                 "muster.yaml: the text has no signature block",

@@ -97,6 +97,7 @@ func TestApplyNamesTheLine(t *testing.T) { // [CFG-1]
 		"    password: {file: missing}\n":                   "missing: there is no such file",
 		"    disabled: perhaps\n":                           `line 4: disabled: "perhaps" is neither true nor false`,
 		"    idleSeconds: 10m\n":                            `line 4: idleSeconds: "10m" is not a whole number`,
+		"    idleSeconds: 18446744073709551615\n":           "line 4: idleSeconds:",
 		"    idleSeconds: 5\n":                              "line 4: the time for idle seats",
 		"    validation:\n      domains:\n        - a b/\n": "line 6: domains:",
 		"  - &loop\n    <<: *loop\n":                        "line 5: a mapping is merged into itself",

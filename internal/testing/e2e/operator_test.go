@@ -221,6 +221,10 @@ func TestAPIProjects(t *testing.T) { // [PRJ-1] [PRJ-3] [PRJ-6]
 	c.fails(program.ExitUsage, "--name", words("project create")...)
 	c.fails(program.ExitFailed, "no item", words("project edit 2001-docks --items 1001/none")...)
 	c.fails(program.ExitFailed, `no item "1001/none"`, words("project create --name n --items 1001/none")...)
+	for _, name := range []string{"..", "a/b", "2001-docks"} { // the name goes into a path
+		c.ok([]string{"project", "create", "--name", name}, name)
+		c.fails(program.ExitFailed, "already", "project", "create", "--name", name)
+	}
 	c.fails(program.ExitFailed, `no project "n"`, "project", "show", "n")
 	c.fails(program.ExitUsage, "no command", words("project discard 2001-docks")...)
 	c.fails(program.ExitUsage, "--nmae", words("project edit 2001-docks --nmae n")...)
