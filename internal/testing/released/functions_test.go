@@ -34,10 +34,6 @@ var functions = []function{
 	{route: "POST /projects", body: `{"organizationId":"200001","name":"a mistake"}`, gives: "id"},
 	{route: "POST /projects/{given}/erase", body: `{}`},
 	{route: "DELETE /projects/{given}"},
-	{route: "PUT /projects/{name}-put", body: `{"organizationId":"200001","newDevicesMax":78}`,
-		path: "/projects/{name}-put", shows: `"newDevicesMax":78`},
-	{route: "PUT /configuration", body: `{"projects":[{"name":"{name}-applied","organizationId":"200001","disabled":true}]}`,
-		path: "/projects/{name}-applied", shows: `"disabled":true`},
 	{route: "PATCH /license-files/{licenseId}", body: `{"archived":false}`},
 
 	{route: "PUT /devices/{scanner}/label", body: `{"label":"{name}"}`, path: "/devices/{scanner}", shows: `"{name}"`},
@@ -112,7 +108,7 @@ var notInRounds = map[string][]string{
 	},
 	"they store the same objects as one of the functions": {
 		"POST /alerts/test", "POST /setup", "POST /vendor-keys", "POST /passkeys", "POST /session/passkey",
-		"POST /sign-on/finish", "POST /go-live",
+		"POST /sign-on/finish", "POST /go-live", "PUT /projects/{}", "PUT /configuration",
 	},
 	"they remove what one of the functions stores": {
 		"DELETE /accounts/{}", "DELETE /activations/{}", "DELETE /alerts/mail", "DELETE /alerts/webhook",
