@@ -175,7 +175,7 @@ func (s *Server) Recover() error {
 	}
 	s.Decider = decider.New(decider.Config{Log: s.Log, Fronts: s.config.Fronts + s.config.Loops + s.config.UDPLoops, Cycle: cycle})
 	s.Log.Info("server started", "version", build.Version(), "uuid", s.Identity.Public.UUID().String(),
-		"listen", s.Port.Addr(), "index", store.Journal.LastIndex(), "devices", store.Core.Streams(),
+		"listen", s.Port.Addr().String(), "index", store.Journal.LastIndex(), "devices", store.Core.Streams(),
 		"took", time.Since(began).Round(time.Millisecond).String())
 	s.Service.Attach(store.Core, s.Decider)
 	s.decisions.start(s.Decider.Stats.Uncounted.Load)

@@ -179,6 +179,7 @@ func (c *conn) close() {
 
 // leave takes the connection out of what is counted and written to, once.
 func (c *conn) leave() {
+	c.loop.pause.extend()
 	if !c.open {
 		return
 	}

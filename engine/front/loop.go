@@ -84,6 +84,7 @@ func share(requests, loops int) int { return max(requests/loops, 256) }
 // more wait: otherwise a batch would have one new connection, and the next would wait for the beat.
 func (l *loop) accepted(more bool) {
 	l.accepts++
+	l.pause.extend()
 	l.backlog = more && l.accepts < acceptsMax
 	if answered := l.port.yieldsTo(); answered != nil {
 		l.handOver()

@@ -21,6 +21,13 @@ func (p *readPause) begin() time.Duration {
 
 func (p *readPause) end() { p.ended = session.Monotonic() }
 
+// extend continues a pause that has just ended: the loop closes and accepts connections before it reads from new ones.
+func (p *readPause) extend() {
+	if now := session.Monotonic(); now-p.ended < promptRead {
+		p.ended = now
+	}
+}
+
 // earliestArrival is when a request that has just been read may have arrived.
 func (p *readPause) earliestArrival() time.Duration {
 	now := session.Monotonic()

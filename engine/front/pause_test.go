@@ -18,7 +18,15 @@ func TestEarliestArrival(t *testing.T) {
 		if got := p.earliestArrival(); got != began {
 			t.Errorf("right after the pause: got %v, want its start, %v", got, began)
 		}
+		for range 10 {
+			time.Sleep(promptRead / 2)
+			p.extend()
+		}
+		if got := p.earliestArrival(); got != began {
+			t.Errorf("after ten accepts: got %v, want the start of the pause, %v", got, began)
+		}
 		time.Sleep(promptRead)
+		p.extend()
 		if got, want := p.earliestArrival(), session.Monotonic(); got != want {
 			t.Errorf("later: got %v, want the time of the read, %v", got, want)
 		}
