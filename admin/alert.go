@@ -283,7 +283,9 @@ func (a *alertAPI) setMail(r *http.Request, in NewAlertMail) (*AlertMail, error)
 	if err := in.Trust.Check(); err != nil { // before the edit, during which devices wait
 		return nil, err
 	}
-	s, err := a.editAlerts(r, auditMailSet, func(s *alertSettings, now int64) error { return s.setMail(&in, now, a.AlertReach) })
+	s, err := a.editAlerts(r, auditMailSet, func(s *alertSettings, now int64) error {
+		return s.setMail(&in, now, a.AlertReach)
+	})
 	if err != nil {
 		return nil, err
 	}

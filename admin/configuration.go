@@ -27,7 +27,8 @@ type configurationAPI struct{ *alerting }
 var (
 	pruneParam = rest.Param("prune", "With true, the projects and alert settings that the body lacks are removed. "+
 		"A project that devices have used is archived.")
-	lossesParam = rest.Param("losses", "The field losses of a preview. If the losses are different now, nothing is changed.")
+	lossesParam = rest.Param("losses", "The field losses of a preview. If the losses are different now, "+
+		"nothing is changed.")
 )
 
 func (a *configurationAPI) routes() []route {
@@ -241,7 +242,7 @@ func (x *applyRequest) addWarnings(ctx context.Context) {
 		fields := x.plan.changes[i].After
 		given := editedParts{
 			validation: fields["validation"] != nil, allow: fields["allow"] != nil,
-			password: !x.preview, shares: !x.preview && fields["shares"] != nil, // these warnings tell of the new state
+			password: !x.preview, shares: !x.preview && fields["shares"] != nil, // these warnings describe the new state
 		}
 		for _, warning := range x.editWarnings(ctx, r.Before, r.After, given) {
 			projects[warning] = append(projects[warning], r.After.Name)

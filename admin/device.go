@@ -168,25 +168,26 @@ func (a *deviceAPI) showDevice(r *http.Request) (Device, error) {
 	if err != nil {
 		return Device{}, err
 	}
-	var device *engine.DeviceView
-	var neverServed error
-	var refusals []usage.RefusedDevice
-	var wasRefused bool
+	var view Device
+	var unknown error
 	err = a.read(r.Context(), cat, func(rd *usage.Reader) {
-		refusals, wasRefused = rd.RefusalsOf(uuid)
-		rd.Do(func(c *engine.Core) {
-			cat = c.Edit.Current()
-			if device, neverServed = c.Device(uuid); neverServed != nil && wasRefused {
-				device, neverServed = &engine.DeviceView{UUID: uuid, OwnLabel: c.RefusedLabel(uuid)}, nil
-			}
-		})
+		refusals, wasRefused := rd.RefusalsOf(uuid)
+		rd.Do(func(c *engine.Core) { view, unknown = servedOrRefused(c, uuid, wasRefused) })
+		view.Refusals = refusals
 	})
-	if err := cmp.Or(err, neverServed); err != nil {
+	return view, cmp.Or(err, unknown)
+}
+
+// servedOrRefused returns a device that was served. Of one that was only refused, it returns the label.
+func servedOrRefused(c *engine.Core, uuid license.UUID, wasRefused bool) (Device, error) {
+	device, err := c.Device(uuid)
+	if err != nil && !wasRefused {
 		return Device{}, err
 	}
-	view := deviceView(cat, device)
-	view.Refusals = refusals
-	return view, nil
+	if err != nil {
+		device = &engine.DeviceView{UUID: uuid, OwnLabel: c.RefusedLabel(uuid)}
+	}
+	return deviceView(c.Edit.Current(), device), nil
 }
 
 func (a *deviceAPI) changeDevice(what string, change func(*engine.Core, [16]byte) error) rest.Handler {

@@ -71,7 +71,8 @@ type OldPassword struct {
 func oldPasswordViews(p *catalog.Project, now int64) (views []OldPassword) {
 	for _, old := range slices.Backward(p.Old) {
 		if now < old.Until {
-			views = append(views, OldPassword{Number: old.Generation, None: old.Password == "", Until: words.UnixTime(old.Until)})
+			until := words.UnixTime(old.Until)
+			views = append(views, OldPassword{Number: old.Generation, None: old.Password == "", Until: until})
 		}
 	}
 	return views

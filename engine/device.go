@@ -193,7 +193,8 @@ func uuidText(uuid [16]byte) string {
 func (c *Core) knownClient(uuid [16]byte) (client, error) {
 	cl, ok := c.client(&uuid)
 	if !ok {
-		return cl, catalog.Refuse(catalog.ErrNotFound, "", "no device with client UUID %s was ever served here", uuidText(uuid))
+		return cl, catalog.Refuse(catalog.ErrNotFound, "",
+			"no device with client UUID %s was ever served here", uuidText(uuid))
 	}
 	return cl, nil
 }

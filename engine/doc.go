@@ -66,7 +66,7 @@
 //
 // The first word of a file's name is its subject.
 //
-//   - core: the core and its parts, its tables, its clock, its trace for the log, and where a request begins (core_decide.go)
+//   - core: the core and its parts, its tables, its clock, its trace for the log, and where a request begins
 //   - rows: the layout of rows, the limits of the tables, and which rows a full table reuses
 //   - effect: what the journal holds
 //   - stream: which stream a request continues, and how a revision reaches it (stream_recall.go)

@@ -80,7 +80,8 @@ func (d *Document) value(name string, n *yaml.Node, t reflect.Type) (any, error)
 	case t.Kind() == reflect.String && n.Kind == yaml.MappingNode:
 		return d.reference(name, n)
 	case slices.Contains(d.Secrets, name):
-		return nil, faultAt(n, "a secret is not written into this file; write %s: {file: PATH} or %[1]s: {env: VARIABLE}", name)
+		return nil, faultAt(n, "a secret is not written into this file; "+
+			"write %s: {file: PATH} or %[1]s: {env: VARIABLE}", name)
 	case n.Kind != yaml.ScalarNode:
 		return nil, faultAt(n, "%s takes a single value", name)
 	}

@@ -25,7 +25,8 @@ import (
 // ErrDiffers ends a dry run that has found a difference. The command has printed all there is to say.
 var ErrDiffers = errors.New("the server differs from the file")
 
-const exportHeader = `# The projects and alerts of a muster server, for "muster apply". Secrets are left out, and stay as they are.
+const exportHeader = `# The projects and alerts of a muster server, for "muster apply".
+# Secrets are left out, and stay as they are.
 # To set one, write "password: {file: PATH}" or "password: {env: VARIABLE}".
 `
 
@@ -107,7 +108,8 @@ func (f *configurationFile) resolve(kind, name string, secret bool) (text string
 	case kind == "env":
 		text, err = input.Secret([]byte(os.Getenv(name)))
 	case kind != "file":
-		return "", fmt.Errorf("%q is no kind of reference; write {file: PATH} or {env: VARIABLE}, or put the text in quotes", kind)
+		return "", fmt.Errorf("%q is no kind of reference; write {file: PATH} or {env: VARIABLE}, "+
+			"or put the text in quotes", kind)
 	case secret:
 		text, err = input.SecretFile(path, secretMax)
 	default:

@@ -134,7 +134,8 @@ func showRefused(t *table, refusals []admin.RefusedDevice) {
 		t.row("  project", d.Project)
 		t.row("  item", d.Item)
 		t.row("  request", d.AskedText)
-		t.row("  last", fmt.Sprintf("%s; %s since %s", cellText(d.Time), words.Plural(d.Times, "time", "times"), cellText(d.Since)))
+		t.row("  last", d.Time)
+		t.row("  in all", words.Plural(d.Times, "time", "times")+" since "+cellText(d.Since))
 	}
 }
 

@@ -48,7 +48,8 @@ func checkDirectory(data string) error {
 func checkDistinct(addresses ...string) error {
 	for i, address := range addresses {
 		if address != "" && !strings.HasSuffix(address, ":0") && slices.Contains(addresses[:i], address) {
-			return fmt.Errorf("%s is given twice: --listen, --admin, --http and --metrics-listen each need their own port", address)
+			return fmt.Errorf("%s is given twice: --listen, --admin, --http and --metrics-listen "+
+				"each need their own port", address)
 		}
 	}
 	return nil

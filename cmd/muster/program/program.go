@@ -137,7 +137,9 @@ func Root() *cobra.Command {
 
 var helpGroups = []cli.Group{
 	{Title: "First steps", Commands: []string{"demo", "rehearse", "serve", "status", "import", "key"}},
-	{Title: "Licenses and projects", Commands: []string{"activate", "activation", "license", "item", "project", "apply", "export", "vendor-key"}},
+	{Title: "Licenses and projects", Commands: []string{
+		"activate", "activation", "license", "item", "project", "apply", "export", "vendor-key",
+	}},
 	{Title: "Jobs and scripts, with only a license key", Commands: []string{"run", "use", "seats"}},
 	{Title: "Devices", Commands: []string{"check", "device", "device-license", "address", "ticket"}},
 	{Title: "Reports and alerts", Commands: []string{"report", "statistics", "records", "alerts", "statement"}},
