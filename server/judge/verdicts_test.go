@@ -43,7 +43,8 @@ func (w *world) observe(p *program, r *protocol.Request, a *protocol.Answer) {
 func (w *world) itemAt(number uint32) *item { return w.items[uint16(number)-1] }
 
 func (w *world) judgeBusy(p *program, uuid license.UUID) {
-	if w.call("GET", "/api/v1/devices/"+uuid.String(), nil, nil) {
+	var device struct{ Streams []any } // one that was only refused has none
+	if w.call("GET", "/api/v1/devices/"+uuid.String(), nil, &device) && len(device.Streams) > 0 {
 		w.breach("[SOLD-5] a full table serves known devices", "%v was answered busy", p)
 	}
 }
