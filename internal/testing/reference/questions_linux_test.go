@@ -30,7 +30,9 @@ var questions = []question{
 	{"Delete …?", "muster project delete", "Spare", "project Spare (1-"},
 	{"Change the session password?", "muster project edit", "Desk --password password", "refused at once"},
 	{"Remove the session password?", "muster project edit", "Team --no-password", "project Team (1-"},
-	{"End the grace period?", "muster project edit", "Scans --password-grace 0s", "earlier license key"},
+	{"End the grace period of old password …?", "muster project edit", "Scans --end-password 2", "earlier license key"},
+	{"", "muster project edit", "Scans --password-grace 0s", "earlier license key"},
+	{"", "muster apply", "desk.yaml", "project Desk (1-"},
 	{"Delete the labels?", "muster project edit", "Team --device-labels=false", "labels"},
 	{"Promote this node?", "muster cluster promote", "", "other node is off"},
 	{"Remove node …?", "muster cluster remove", "b", "node b"},
@@ -148,6 +150,7 @@ func TestNothingHappensWithoutConsent(t *testing.T) { // [ACT-6] [ACT-7]
 	}
 	d.must("muster device try Scans --uses 3 --yes | awk '/^device/ {print $2}' >scanner")
 	d.must("muster project edit Scans --password password --password-grace 1d --yes")
+	d.must(`echo 'projects: [{name: Desk, password: {file: password}}]' >desk.yaml`)
 	before := d.state()
 	for _, q := range questions {
 		screen := d.typed(q.command+" "+q.args, "n")
