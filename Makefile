@@ -89,8 +89,8 @@ portable: ## Proofs: test the socket code of Windows and macOS here
 	  "^($$(sed -n 's/^func \(Test[A-Za-z0-9]*\).*/\1/p' $(SOCKET_TESTS) | paste -sd'|' -))$$"
 SOCKET_TESTS = $(addprefix internal/testing/e2e/,udp_test.go limits_test.go hostile_test.go)
 
-# admin/portal is left out: its tests send one request at a time, and internal/testing/e2e several.
-CONCURRENT = $$(grep -rlE --include=*.go '\bgo (func|[a-z.]+\()|\.Go\(|\.Parallel\(|synctest|net/http' . | xargs -n1 dirname | sort -u | grep -v -e testdata -e admin/portal)
+# admin/portal is left out: its tests send one request at a time, and internal/testing/e2e several. apiclients is a module of its own.
+CONCURRENT = $$(grep -rlE --include=*.go '\bgo (func|[a-z.]+\()|\.Go\(|\.Parallel\(|synctest|net/http' . | xargs -n1 dirname | sort -u | grep -v -e testdata -e admin/portal -e apiclients)
 # SQLite is translated from C, and keeps its data outside Go's heap, where the detector sees nothing. Its checks would
 # only make it many times slower. Its driver keeps them: a package without checks lends its copy of generic code, such
 # as that of sync.Map, to the whole program, and the detector then reports races that are none.
