@@ -161,5 +161,6 @@ func newSchemas() *rest.Schemas {
 	}
 	return rest.NewSchemas(texts, map[reflect.Type]string{
 		reflect.TypeFor[chain.Page](): "AuditPage", reflect.TypeFor[backups.List](): "BackupList",
+		reflect.TypeFor[Configuration](): "ServerConfiguration", // generated clients have a Configuration of their own
 	})
 }
