@@ -90,6 +90,12 @@ func TestPutProject(t *testing.T) { // [CFG-1]
 	if p := b.problem(stale); p.Status != http.StatusPreconditionFailed {
 		t.Errorf("a stale If-Match: %+v", p)
 	}
+	b.call(localToken, "DELETE", lab, noBody, http.StatusNoContent, nil)
+	deleted := request(localToken, "PUT", lab, jsonBody(`{}`))
+	deleted.Header.Set("If-Match", `"1"`)
+	if p := b.problem(deleted); p.Status != http.StatusPreconditionFailed {
+		t.Errorf("If-Match for a deleted project: %+v", p)
+	}
 }
 
 // With a grace, the lack of a password would stay valid as the old one.

@@ -178,11 +178,18 @@ func (pl *projectPlan) putOne(r *http.Request, in ProjectSpec, onlyNew bool) err
 		return err
 	}
 	_, err := pl.build([]ProjectSpec{in}, false)
-	if len(pl.entries) == 0 || pl.entries[0].before == nil {
+	if len(pl.entries) == 0 {
 		return err
 	}
-	if onlyNew {
-		return catalog.NameTaken(pl.entries[0].before)
+	switch p := pl.entries[0].before; {
+	case p == nil && r.Header.Get("If-Match") != "":
+		return web.Refuse(http.StatusPreconditionFailed, "changed-meanwhile",
+			"there is no project %q any more; to create it, leave out If-Match", r.PathValue("id"))
+	case p == nil:
+		return err
+	case onlyNew:
+		return catalog.NameTaken(p)
+	default:
+		return cmp.Or(unmodified(r, p), err)
 	}
-	return cmp.Or(unmodified(r, pl.entries[0].before), err)
 }
